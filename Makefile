@@ -27,7 +27,7 @@ help: ## List the most common targets
 	@$(LIST_TARGETS) | grep -E '^  make ($(COMMON_TARGETS)) '
 
 quickstart: $(DEPS) ## Demonstrate failover in the sandbox, or in the cluster that KUBECONFIG points to
-	@$(TSX) quickstart/main.ts
+	@$(TSX) scripts/quickstart/main.ts
 
 help-all: ## List all targets and their variables
 	@echo "Usage: make <target> [VARIABLE=value ...]"
@@ -62,7 +62,7 @@ sandbox-up: $(DEPS) ## Start the sandbox. Kubernetes is downloaded if micromamba
 	@$(TSX) sandbox/main.ts up
 
 sandbox-extras: $(DEPS) ## Add the proxy and exporter images and a CSI driver
-	@$(TSX) quickstart/extras.ts
+	@$(TSX) scripts/quickstart/extras.ts
 
 sandbox-status: $(DEPS) ## Show which checkout owns the sandbox and which processes are running
 	@$(TSX) sandbox/main.ts status
@@ -71,7 +71,7 @@ sandbox-shell: $(DEPS) ## Open a shell with kubectl and kubectl porpoise for the
 	@$(TSX) sandbox/main.ts shell
 
 sandbox-mysql: $(DEPS) ## Connect the mysql client to a cluster's primary ## C=shop NS=default
-	@$(TSX) quickstart/mysql.ts
+	@$(TSX) scripts/quickstart/mysql.ts
 
 sandbox-fault: $(DEPS) ## Inject a fault, or list the available faults if F is not set ## F="kill shop-0-0 mysqld"
 	@$(TSX) sandbox/main.ts fault $(F) || test -z "$(F)"
@@ -115,13 +115,13 @@ test-first-steps: $(DEPS) ## Run the README's commands as printed, in fresh clon
 	@$(TSX) scripts/test.ts first-steps
 
 test-upgrade: $(DEPS) ## Upgrade from an earlier release under write load, and check that nothing is disrupted ## FROM=commit
-	@FROM=$(FROM) $(TSX) bench/upgrade.ts
+	@FROM=$(FROM) $(TSX) test/bench/upgrade.ts
 
 test-console: $(DEPS) ## Test the console in a browser (chromium on the PATH, or PORPOISE_BROWSER) ## PICTURES=1 retakes the screenshots of docs/console.md
 	@PICTURES=$(PICTURES) $(TSX) scripts/test.ts console
 
 test-dashboards: $(DEPS) ## Test monitoring through a failover and retake the dashboard screenshots
-	@PICTURES=1 node_modules/.bin/vitest run --project process-long test/process/long/monitoring.test.ts
+	@PICTURES=1 node_modules/.bin/vitest run --project process-long test/process/long/monitoring/exporterAndDashboards.test.ts
 
 test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults to a value from the clock ## SCHEDULES=100000 FROM= MINUTES=; LEDGER=1 records the totals
 	@$(TSX) test/sim/main.ts --schedules $(or $(SCHEDULES),100000) $(if $(FROM),--from $(FROM)) \
@@ -154,56 +154,56 @@ test-arm64: $(DEPS) ## Start, write to and stop an arm64 instance under QEMU (ne
 ##@ Benchmarks (see docs/benchmarks.md)
 
 bench-failover-quick: $(DEPS) ## Kill the primary repeatedly under 8 writers and measure the downtime ## N=20 SEED= FAULT=pod-deleted|node-lost|node-drained (default: SIGKILL to mysqld)
-	@N=$(N) SEED=$(SEED) FAULT=$(FAULT) $(TSX) bench/failover.ts
+	@N=$(N) SEED=$(SEED) FAULT=$(FAULT) $(TSX) test/bench/quickFailover.ts
 
 bench-ready-time: $(DEPS) ## Measure the time from kubectl apply to Ready ## N=3
-	@N=$(N) $(TSX) bench/ready.ts
+	@N=$(N) $(TSX) test/bench/timeToReady.ts
 
 bench-quiet: $(DEPS) ## Measure the false failovers, CPU and memory of an idle cluster ## MINUTES=30
-	@MINUTES=$(MINUTES) $(TSX) bench/quiet.ts
+	@MINUTES=$(MINUTES) $(TSX) test/bench/idleCluster.ts
 
 bench-soak: $(DEPS) ## Write under CPU pressure, count false failovers and verify every row on every instance ## MINUTES=120 CPU=90 (percent)
-	@$(TSX) bench/soak/main.ts
+	@$(TSX) test/bench/soak/main.ts
 
 bench-overload: $(DEPS) ## Measure how a cluster behaves under overload ## N= LOAD=scale-out|large-commits
-	@N=$(N) LOAD=$(LOAD) $(TSX) bench/overload.ts
+	@N=$(N) LOAD=$(LOAD) $(TSX) test/bench/overload.ts
 
 bench-many-users: $(DEPS) ## Measure the time until many MySQLUsers are Ready, and their idle cost ## N=500 MINUTES=2
-	@N=$(N) MINUTES=$(MINUTES) $(TSX) bench/manyUsers.ts
+	@N=$(N) MINUTES=$(MINUTES) $(TSX) test/bench/manyUsers.ts
 
 bench-applications: $(DEPS) ## Record what MediaWiki and Graphite users see during a failover ## APPLICATION= SETTINGS= FAULT=; SANDBOX=1 connects through a real Service
-	@$(TSX) bench/applications/main.ts
+	@$(TSX) test/bench/applications/main.ts
 
 bench-migration: $(DEPS) ## Migrate MediaWiki from MySQL 8.0 while pages are being edited (no sandbox)
-	@$(TSX) bench/applications/moveIn.ts
+	@$(TSX) test/bench/applications/migration.ts
 
 ##@ Benchmarks that update docs/figures
 
 bench-failover: $(DEPS) ## Measure the downtime of each fault, compared with Group Replication ## N=100 PEER_N= ROWS= PEERS= MINUTES= RESUME=1 KEEP=1; FORMS=none skips topologies and proxies
-	@$(TSX) bench/trials/main.ts
-	@test "$(FORMS)" = none -o "$(KEEP)" = 1 || $(TSX) bench/topologies.ts failover
+	@$(TSX) test/bench/trials/main.ts
+	@test "$(FORMS)" = none -o "$(KEEP)" = 1 || $(TSX) test/bench/topologies.ts failover
 
 bench-cost: $(DEPS) ## Compare throughput, commit latency and idle load with plain MySQL and Group Replication ## FORMS=none skips topologies and proxies
-	@$(TSX) bench/cost/main.ts
-	@test "$(FORMS)" = none || $(TSX) bench/topologies.ts cost
+	@$(TSX) test/bench/cost/main.ts
+	@test "$(FORMS)" = none || $(TSX) test/bench/topologies.ts cost
 
 bench-topologies: $(DEPS) ## Run only the topology and proxy parts of bench-failover and bench-cost ## FORM_N=5 FORM_ROWS= ROUNDS=5 MS=4000
-	@$(TSX) bench/topologies.ts
+	@$(TSX) test/bench/topologies.ts
 
 bench-controller: $(DEPS) ## Measure one controller with many clusters and simulated pods (no sandbox) ## SIZES=10,100,1000 MINUTES=1 (idle time per size)
-	@$(TSX) bench/controller/main.ts
+	@$(TSX) test/bench/controller/main.ts
 
 bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the effect on clients (no sandbox) ## GIB=1,3,10
-	@$(TSX) bench/backup/main.ts
+	@$(TSX) test/bench/backup/main.ts
 
 bench-logs: $(DEPS) ## Measure the overhead of each MySQL log and of reading 10,000 digests (no sandbox) ## ROUNDS=20 MS=2000
-	@ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) bench/logs.ts
+	@ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/logs.ts
 
 bench-exporter: $(DEPS) ## Measure the cost of a Prometheus scrape on the primary (no sandbox) ## TABLES=10000 USERS=500 LOOKS=20 (scrapes) ROUNDS=4 MS=15000
-	@TABLES=$(TABLES) USERS=$(USERS) LOOKS=$(LOOKS) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) bench/exporter.ts
+	@TABLES=$(TABLES) USERS=$(USERS) LOOKS=$(LOOKS) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/exporter.ts
 
 bench-day: $(DEPS) ## Measure a three-instance cluster's daily logs, metric series and monitoring CPU (no sandbox) ## WRITES=50 ROUNDS=4 MS=30000
-	@WRITES=$(WRITES) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) bench/day.ts
+	@WRITES=$(WRITES) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/dailyMonitoringVolume.ts
 
 ##@ Aliases
 # Earlier releases used these names. They keep working, but help does not list them.

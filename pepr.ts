@@ -11,8 +11,8 @@ import { operationsCapability } from "./capabilities/operations";
 import { scalingCapability } from "./capabilities/scaling";
 import { tlsCapability } from "./capabilities/tls";
 import { updatesCapability } from "./capabilities/updates";
-import { createPeprCapability } from "./capabilities/installation/peprCapability";
-import { startModule } from "./capabilities/installation/startModule";
+import { createPeprCapability } from "./capabilities/core/installation/peprCapability";
+import { startModule } from "./capabilities/core/installation/startModule";
 import config from "./package.json";
 
 const capabilities = [

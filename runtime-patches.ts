@@ -3,7 +3,7 @@
  * HTTPS server).
  *
  * 1. Pepr's HTTPS server gets a longer idle timeout, certificate reloading and a graceful shutdown
- *    (capabilities/installation/serving.ts).
+ *    (capabilities/core/installation/webhookServer.ts).
  * 2. kubernetes-fluent-client creates an undici Agent per call, whose TLS connection stays open for up to 10
  *    minutes, so 500 calls leave 500 sockets. The patch shares one Agent per set of credentials.
  * 3. The client's watches can die unnoticed, so the health probes track each watch from its start.
@@ -16,9 +16,9 @@ import {
   extendWebhookServer,
   type WebhookServerHandle,
   type WebhookServerOptions,
-} from "./capabilities/installation/serving";
-import { undici, Watcher } from "./kube/fluentClient";
-import { WatchHealthTracker } from "./kube/watches";
+} from "./capabilities/core/installation/webhookServer";
+import { undici, Watcher } from "./lib/kube/fluentClient";
+import { WatchHealthTracker } from "./lib/kube/watchHealth";
 
 type CreateServer = (options: https.ServerOptions, listener?: unknown) => https.Server;
 

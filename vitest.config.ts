@@ -7,7 +7,7 @@ const TIMEOUT_MS = { unit: 60_000, process: 600_000, endToEnd: 900_000, coldStar
 const PROCESS = { testTimeout: TIMEOUT_MS.process, isolate: false, globalSetup: ["test/process/setup.ts"] };
 const END_TO_END = { testTimeout: TIMEOUT_MS.endToEnd, globalSetup: ["test/e2e/setup.ts"] };
 
-/** The `unit` project needs only Node.js. scripts/test/parts.ts maps the make targets to projects. */
+/** The `unit` project needs only Node.js. scripts/test/stages.ts maps the make targets to projects. */
 export default defineConfig({
   test: {
     // With a cache, Vitest orders files by their last duration. Every run should use the order of a clean
@@ -18,9 +18,9 @@ export default defineConfig({
         test: {
           name: "unit",
           include: [
-            "{api,lib,agent,agentClient,backup,cli,kube,keyring,metrics,proxy,capabilities,webhooks,sandbox,images,quickstart,testkit,bench,scripts}/**/*.test.ts",
+            "{agent,api,capabilities,cli,lib,sandbox,scripts,webhooks,workloads}/**/*.test.ts",
             "test/*.test.ts",
-            "test/{sim,plan,sweep}/**/*.test.ts",
+            "test/{bench,kit,model,plan,sim,sweep}/**/*.test.ts",
             "test/{faults,backupFaults}/*.test.ts",
           ],
           testTimeout: TIMEOUT_MS.unit,
@@ -34,20 +34,20 @@ export default defineConfig({
       },
       defineSequentialProject(
         "process",
-        ["test/process/*.test.ts", "test/released/*.test.ts", "test/faults/checker/*.test.ts"],
+        ["test/process/!(long)/*.test.ts", "test/released/*.test.ts", "test/faults/checker/*.test.ts"],
         PROCESS,
       ),
-      defineSequentialProject("process-long", ["test/process/long/*.test.ts"], PROCESS),
+      defineSequentialProject("process-long", ["test/process/long/*/*.test.ts"], PROCESS),
       defineSequentialProject("console", ["test/console/*.test.ts"], { testTimeout: TIMEOUT_MS.unit }),
       defineSequentialProject("installation", ["test/{installation,chaos}/*.test.ts"], {
         testTimeout: TIMEOUT_MS.process,
       }),
-      defineSequentialProject("e2e", ["test/e2e/*.test.ts"], END_TO_END),
-      defineSequentialProject("e2e-long", ["test/e2e/long/*.test.ts"], END_TO_END),
+      defineSequentialProject("e2e", ["test/e2e/!(long|changes)/*.test.ts"], END_TO_END),
+      defineSequentialProject("e2e-long", ["test/e2e/long/*/*.test.ts"], END_TO_END),
       defineSequentialProject("first-steps", ["test/firstSteps/*.test.ts"], {
         testTimeout: TIMEOUT_MS.coldStart,
       }),
-      defineSequentialProject("changes", ["test/e2e/changes/*.test.ts"], END_TO_END),
+      defineSequentialProject("changes", ["test/e2e/changes/*/*.test.ts"], END_TO_END),
     ],
   },
 });

@@ -4,7 +4,7 @@
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { getErrorMessage } from "../api/kinds/errorText";
+import { getErrorMessage } from "../lib/errorMessage";
 import { CLIENT_OPTIONS_DIRECTORY } from "../api/wire/paths";
 import type { AgentLogger } from "./log";
 

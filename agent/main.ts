@@ -3,7 +3,7 @@
  * under the supervisor, either in a pod or, with AGENT_OVERRIDE_ENV, anywhere else.
  */
 import * as path from "node:path";
-import { getErrorMessage } from "../api/kinds/errorText";
+import { getErrorMessage } from "../lib/errorMessage";
 import type { FencedInstance, ClusterIntent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { startAgent } from "./startup";
@@ -24,13 +24,13 @@ import { createAgentHealthApp, createAgentApiApp } from "./http/apps";
 import { openIntentStore, type IntentStore } from "./http/intent";
 import { createAgentMetrics, type AgentMetrics } from "./http/metrics";
 import { createQuorumRecoveryHandler } from "./http/recovery";
-import { createSwitchoverCheck, type SwitchoverCheck } from "./http/transferCheck";
+import { createSwitchoverCheck, type SwitchoverCheck } from "./http/switchoverCheck";
 import {
   BUNDLE_CHECK_OUTPUT,
   BUNDLE_CHECK_FLAG,
   createAgentUpgradeHandler,
   hashRunningBundle,
-} from "./http/renewal";
+} from "./http/agentUpgrade";
 import { createInPlaceRestoreHandler } from "./http/restore";
 import { createAgentIdentityCheck, listenWithoutTls, listenWithMutualTls } from "./http/servers";
 import { forwardLateClients, yieldToNewPrimary } from "./lateClients";
@@ -61,10 +61,10 @@ import {
   withProxyNotifications,
   type EndpointPublishTarget,
 } from "./publish";
-import { preserveDiscardedLogKeys } from "./dataSwap/keptLogs";
+import { preserveDiscardedLogKeys } from "./dataSwap/discardedLogKeys";
 import { finishPendingDataSwap } from "./dataSwap/swap";
 import { watchEventLoopStalls } from "./stalls";
-import { StatementCostHistory } from "./statements/keeper";
+import { StatementCostHistory } from "./statements/history";
 import { isDiskFullError } from "./store/diskFull";
 import { openAgentStateStore, type AgentStateStore } from "./store/store";
 import type { ReplicationTopology } from "./topology/topology";

@@ -13,7 +13,7 @@ import type {
   RaftTerm,
   RaftAnnouncement,
 } from "./raft/types";
-import type { TopologyPublisher } from "./topology/surroundings";
+import type { TopologyPublisher } from "./topology/dependencies";
 
 /** The functions of agent/raft. They are injected so that the runner can be tested with a scripted core. */
 export interface RaftCorePort {

@@ -6,7 +6,7 @@
  * else (3), one timer is set to the core's next deadline (4), and time is monotonic (6). An exception here is
  * a bug: the process exits and the supervisor's watchdog fences mysqld.
  */
-import { getErrorMessage } from "../api/kinds/errorText";
+import { getErrorMessage } from "../lib/errorMessage";
 import type { MysqldActionPort } from "./replication/port";
 import type {
   ClockPort,

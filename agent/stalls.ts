@@ -1,6 +1,6 @@
 /** Detects event loop stalls, which delay heartbeats and can cost a leader its lease. */
 import { openSync, readSync } from "node:fs";
-import { pollOnSharedTimer, SHARED_POLL_INTERVAL_MS } from "./glance";
+import { pollOnSharedTimer, SHARED_POLL_INTERVAL_MS } from "./pollTimer";
 import type { AgentLogger } from "./log";
 
 /** All values are in milliseconds since the process started. */

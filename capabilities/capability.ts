@@ -1,15 +1,15 @@
 /** The contract between a capability's index.ts and the process that runs it (ADR 0048). */
-import type { AgentClient } from "../agentClient/agents";
+import type { AgentClient } from "../lib/agentClient/client";
 import type { PorpoiseKindName } from "../kinds";
-import type { ControllerLogger } from "../kube/log";
-import type { KubeObject } from "../kube/objects";
-import type { KubeClient } from "../kube/port";
+import type { ControllerLogger } from "../lib/kube/log";
+import type { KubeObject } from "../lib/kube/objects";
+import type { KubeClient } from "../lib/kube/port";
 import type { AdmissionHandlers } from "../webhooks/common/admission";
-import type { ControllerSettings } from "./cluster/settings";
-import type { PackageConfigMapManager } from "./programs/packageMaps";
-import type { CacheReader, ClusterLookup } from "./run/clusterLookup";
-import type { ControllerMetrics, ControllerMetricSources } from "./run/metrics";
-import type { Reconciler } from "./run/reconciler";
+import type { ControllerSettings } from "./core/cluster/settings";
+import type { PackageConfigMapManager } from "./core/bundles/packageConfigMaps";
+import type { CacheReader, ClusterLookup } from "./core/run/clusterLookup";
+import type { ControllerMetrics, ControllerMetricSources } from "./core/run/metrics";
+import type { Reconciler } from "./core/run/reconciler";
 import type { Watch } from "./watching";
 
 export interface CapabilityDefinition {

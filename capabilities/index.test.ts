@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { LABEL } from "../api/kinds/labels";
-import type { KubeWatchSource, KubeWatchListener } from "../kube/port";
-import { WatchHealthTracker } from "../kube/watches";
+import type { KubeWatchSource, KubeWatchListener } from "../lib/kube/port";
+import { WatchHealthTracker } from "../lib/kube/watchHealth";
 import * as capabilities from "./index";
-import { createPeprCapability } from "./installation/peprCapability";
-import { CONTROLLER_PERMISSIONS, describeWatches } from "./rights";
+import { createPeprCapability } from "./core/installation/peprCapability";
+import { CONTROLLER_PERMISSIONS, describeWatches } from "./permissions";
 import { createWatchCache } from "./watching";
 
 test("each kind has one mutating and two validating Pepr bindings, in the capability that owns it", () => {

@@ -1,15 +1,15 @@
-/** Delivers the events of the bounded informers (kube/cache.ts) to the capabilities' watch handlers. */
-import { getErrorMessage } from "../api/kinds/errorText";
+/** Delivers the events of the bounded informers (lib/kube/cache.ts) to the capabilities' watch handlers. */
+import { getErrorMessage } from "../lib/errorMessage";
 import { API_VERSION } from "../api/kinds/names";
-import { KubeObjectCache } from "../kube/cache";
-import { isUnknownKindError, isForbiddenError } from "../kube/errors";
-import type { InformerHooks } from "../kube/informer";
-import type { ControllerLogger } from "../kube/log";
-import type { KubeObject } from "../kube/objects";
-import type { KubeListQuery, KubeWatchSource } from "../kube/port";
-import type { WatchedNamespaces, NamespaceAccessListener } from "../kube/scope";
-import { getClusterKeyForObject, getReconcileUrgency, type ReconcileUrgency } from "../kube/watchEvents";
-import type { WatchHealthTracker, WatchHealthReporter } from "../kube/watches";
+import { KubeObjectCache } from "../lib/kube/cache";
+import { isUnknownKindError, isForbiddenError } from "../lib/kube/errors";
+import type { InformerHooks } from "../lib/kube/informer";
+import type { ControllerLogger } from "../lib/kube/log";
+import type { KubeObject } from "../lib/kube/objects";
+import type { KubeListQuery, KubeWatchSource } from "../lib/kube/port";
+import type { WatchedNamespaces, NamespaceAccessListener } from "../lib/kube/scope";
+import { getClusterKeyForObject, getReconcileUrgency, type ReconcileUrgency } from "../lib/kube/watchEvents";
+import type { WatchHealthTracker, WatchHealthReporter } from "../lib/kube/watchHealth";
 
 /** `enqueue` takes a cluster's "namespace/name" and ignores undefined. Call it before the handler returns. */
 export type WatchHandler<T = KubeObject> = (

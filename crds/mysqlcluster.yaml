@@ -7,7 +7,7 @@
 # Avoid `pattern`, because its error message only quotes the regular expression. The cost estimator assumes that an
 # int-or-string is as long as a whole request, so it rejects long expressions on such fields inside lists.
 # An int-or-string cannot hold a decimal. Fields that accept values such as 0.25 or 9.7 therefore have only a
-# maxLength and no type. CEL cannot read them, so webhooks/mysqlcluster/written.ts validates them.
+# maxLength and no type. CEL cannot read them, so webhooks/mysqlcluster/scalarFields.ts validates them.
 #
 # Fields inside lists have no schema defaults, because a client that replaces a whole list would report a permanent
 # diff. api/kinds/mysqlcluster.ts applies those defaults.

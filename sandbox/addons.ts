@@ -1,14 +1,14 @@
 /** Runs CoreDNS and the volume provisioner as processes alongside the API server. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { trimKubeClientPlugin } from "../cli/plugin/loginsAlone";
-import { bundleEntryPoint } from "../images/bundle";
+import { trimKubeClientPlugin } from "../cli/plugin/trimKubeClient";
+import { bundleEntryPoint } from "../scripts/images/bundle";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { SANDBOX_CONTROL_PLANE, SANDBOX_NETWORK, SANDBOX_NODES, getSandboxPaths } from "./config";
 import { applyManifests } from "./kube";
 import { SANDBOX_PKI_FILES } from "./pki";
 import { renderCorefile } from "./render";
-import { writeFileWithParents, runHostCommand, pollUntilTrue } from "./run";
+import { writeFileWithParents, runHostCommand, pollUntilTrue } from "../scripts/lib/run";
 import { startSandboxDaemon } from "./daemon";
 
 const PROVISIONER = "porpoise.dev/directories";

@@ -1,13 +1,13 @@
 /** Runs cert-manager's controllers for the tests that need them. `up` does not start them. */
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { buildGoTestTool } from "./build";
+import { buildGoTestTool } from "./binaries";
 import { SANDBOX_CONTROL_PLANE } from "./config";
 import { applyManifests, kubectl } from "./kube";
 import { SANDBOX_PKI_FILES } from "./pki";
 import { findDaemonPid } from "./processes";
 import { startSandboxDaemon } from "./daemon";
-import { pollUntilTrue } from "./run";
+import { pollUntilTrue } from "../scripts/lib/run";
 
 const NAME = "cert-manager";
 /** The namespace that holds the Secrets of ClusterIssuers. */

@@ -2,7 +2,7 @@
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { getBuildCacheDir } from "../scripts/lib/directories";
-import { runHostCommand } from "./run";
+import { runHostCommand } from "../scripts/lib/run";
 
 export const hasMicromamba = (): boolean =>
   (process.env["PATH"] ?? "").split(delimiter).some((directory) => existsSync(join(directory, "micromamba")));

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { getContainerdSocketPath, SANDBOX_NODES, type SandboxNode } from "./config";
 import { parsePodReference } from "./kube";
 import { readHostProcess, type HostProcess } from "./processes";
-import { runHostCommand } from "./run";
+import { runHostCommand } from "../scripts/lib/run";
 
 export interface RunningPod {
   readonly node: SandboxNode;

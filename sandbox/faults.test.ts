@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { findMissingAptPackages } from "./apt";
+import { findMissingAptPackages } from "../scripts/lib/apt";
 import { parseContainerdTasks } from "./containers";
 import { buildPartitionRules, matchesProcessName } from "./faults";
 import { parsePodReference } from "./kube";

@@ -1,6 +1,6 @@
 /**
  * Injects and reverts faults in the sandbox. Each fault is in effect when its function returns. Pods are
- * given as `name` (in the default namespace) or `namespace/name`. testkit/faults/names.ts defines the fault
+ * given as `name` (in the default namespace) or `namespace/name`. test/kit/faults/names.ts defines the fault
  * names that tests and reports use.
  */
 import { appendFileSync, existsSync, rmSync, statfsSync, statSync } from "node:fs";
@@ -9,7 +9,7 @@ import { getSandboxNode, getSandboxPaths } from "./config";
 import { findRunningPod, listContainerProcesses, type RunningPod } from "./containers";
 import { kubectl, getPodIp, parsePodReference } from "./kube";
 import { findDaemonPid, type HostProcess } from "./processes";
-import { UserFacingError, runHostCommand } from "./run";
+import { UserFacingError, runHostCommand } from "../scripts/lib/run";
 
 export const MYSQL_POD_PROCESSES = ["mysqld", "agent", "supervisor"] as const;
 export type MysqlPodProcess = (typeof MYSQL_POD_PROCESSES)[number];

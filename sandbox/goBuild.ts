@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { startProgressHeartbeat } from "./log";
+import { startProgressHeartbeat } from "../scripts/lib/log";
 
 export interface GoBuildOptions {
   /** The name shown in progress messages. */

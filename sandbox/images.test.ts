@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { packImageLayer, writeOciLayout } from "../images/pack";
+import { packImageLayer, writeOciLayout } from "../scripts/images/oci";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
-import { LOCAL_IMAGE_NAMES } from "../images/names";
+import { LOCAL_IMAGE_NAMES } from "../scripts/images/names";
 import { getImageCacheDir, saveMysqlImage } from "./images";
 
 let dir: string;

@@ -6,21 +6,21 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { getMysqlSeriesName, getShippedPatchVersion } from "../api/mysql/versions";
-import type { CpuArchitecture } from "../images/architecture";
-import { hashBaseImageInputs, buildBaseImage } from "../images/base";
-import { buildPorpoiseImage } from "../images/porpoise";
-import { buildMysqlImage } from "../images/engine";
-import { buildOfficialMysqlStandIn, unpackImageLayer } from "../images/official";
-import { buildOfficialNodejsStandIn } from "../images/officialNode";
-import { readImageLabels, writeOciArchive } from "../images/pack";
-import { buildPauseImage } from "../images/pause";
-import { removeDirInBackground } from "./build";
+import type { CpuArchitecture } from "../scripts/images/architecture";
+import { hashBaseImageInputs, buildBaseImage } from "../scripts/images/base";
+import { buildPorpoiseImage } from "../scripts/images/porpoise";
+import { buildMysqlImage } from "../scripts/images/mysql";
+import { buildOfficialMysqlStandIn, unpackImageLayer } from "../scripts/images/officialMysql";
+import { buildOfficialNodejsStandIn } from "../scripts/images/officialNode";
+import { readImageLabels, writeOciArchive } from "../scripts/images/oci";
+import { buildPauseImage } from "../scripts/images/pause";
+import { removeDirInBackground } from "./binaries";
 import { getBuildCacheDir, CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { getContainerdSocketPath, SANDBOX_NODES, getSandboxPaths } from "./config";
 import { withFileLock } from "./lock";
-import { startProgressHeartbeat, logProgress, runLoggedStep } from "./log";
-import { buildGoldenImageStore } from "./store";
-import { UserFacingError, runHostCommand } from "./run";
+import { startProgressHeartbeat, logProgress, runLoggedStep } from "../scripts/lib/log";
+import { buildGoldenImageStore } from "./imageStore";
+import { UserFacingError, runHostCommand } from "../scripts/lib/run";
 
 interface ImageRecipe {
   readonly name: string;
@@ -35,18 +35,26 @@ const hashFiles = (...files: string[]): string => {
 };
 
 const listRecipes = (): ImageRecipe[] => [
-  { name: "pause", key: hashFiles("images/pause.c", "images/pause.ts"), build: buildPauseImage },
-  { name: "mysql", key: hashFiles("images/engine.ts", "images/debian.ts"), build: buildMysqlImage },
+  {
+    name: "pause",
+    key: hashFiles("scripts/images/pause.c", "scripts/images/pause.ts"),
+    build: buildPauseImage,
+  },
+  {
+    name: "mysql",
+    key: hashFiles("scripts/images/mysql.ts", "scripts/images/debian.ts"),
+    build: buildMysqlImage,
+  },
   {
     name: "official",
-    key: hashFiles("images/official.ts", "images/engine.ts", "images/debian.ts"),
+    key: hashFiles("scripts/images/officialMysql.ts", "scripts/images/mysql.ts", "scripts/images/debian.ts"),
     build: async (dir) =>
       buildOfficialMysqlStandIn(dir, join(await ensureImage(getRecipe("mysql")), "layer.tar")),
   },
   { name: "base", key: hashBaseImageInputs(), build: buildBaseImage },
   {
     name: "node",
-    key: hashFiles("images/officialNode.ts", "images/debian.ts"),
+    key: hashFiles("scripts/images/officialNode.ts", "scripts/images/debian.ts"),
     build: buildOfficialNodejsStandIn,
   },
 ];
@@ -55,7 +63,7 @@ const listRecipes = (): ImageRecipe[] => [
 const listArm64Recipes = (): ImageRecipe[] => [
   {
     name: "mysql-arm64",
-    key: hashFiles("images/engine.ts", "images/debian.ts"),
+    key: hashFiles("scripts/images/mysql.ts", "scripts/images/debian.ts"),
     build: (dir) => buildMysqlImage(dir, "arm64"),
   },
   { name: "base-arm64", key: hashBaseImageInputs(), build: (dir) => buildBaseImage(dir, "arm64") },

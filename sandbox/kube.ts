@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { getSandboxPaths } from "./config";
 import { buildNetnsCommand } from "./daemon";
-import { runHostCommand, type RunCommandOptions } from "./run";
+import { runHostCommand, type RunCommandOptions } from "../scripts/lib/run";
 
 /** The kubectl binary and the KUBECONFIG with which to administer a cluster. */
 export interface KubectlTarget {

@@ -1,5 +1,5 @@
 /** Decides whether the sandbox downloads Kubernetes or compiles it. Pure. */
-import { UserFacingError } from "./run";
+import { UserFacingError } from "../scripts/lib/run";
 
 export type KubernetesOrigin = "conda" | "source";
 

@@ -7,9 +7,9 @@ import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { SANDBOX_OWNER_FILE } from "./config";
-import { logProgress } from "./log";
+import { logProgress } from "../scripts/lib/log";
 import { isProcessAlive, readProcessStartTime } from "./processes";
-import { UserFacingError } from "./run";
+import { UserFacingError } from "../scripts/lib/run";
 
 export interface LockHolder {
   readonly checkout: string;

@@ -3,26 +3,26 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import config from "../package.json";
-import { CPU_ARCHITECTURES, isCpuArchitecture, type CpuArchitecture } from "../images/architecture";
-import { installMissingAptPackages } from "./apt";
+import { CPU_ARCHITECTURES, isCpuArchitecture, type CpuArchitecture } from "../scripts/images/architecture";
+import { installMissingAptPackages } from "../scripts/lib/apt";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { SANDBOX_OWNER_FILE, SANDBOX_NODES, getSandboxPaths } from "./config";
-import { isApiServerReady } from "./controlplane";
-import { listSandboxLeftovers } from "./down";
-import { runFaultCommand, FAULT_COMMAND_USAGE } from "./faults-cli";
+import { isApiServerReady } from "./controlPlane";
+import { listSandboxLeftovers } from "./cleanup";
+import { runFaultCommand, FAULT_COMMAND_USAGE } from "./faultCommand";
 import { loadPorpoiseImage, loadImageArchive, saveMysqlImage, savePorpoiseImage } from "./images";
 import { kubectl } from "./kube";
 import { readLockHolder, isLockHolderAlive } from "./lock";
-import { logProgress } from "./log";
+import { logProgress } from "../scripts/lib/log";
 import { findDaemonPid } from "./processes";
-import { UserFacingError } from "./run";
+import { UserFacingError } from "../scripts/lib/run";
 import {
   fillSandboxCache,
   REQUIRED_SANDBOX_DAEMONS,
   tearDownSandbox,
   isSandboxRunning,
   startSandbox,
-} from "./up";
+} from "./lifecycle";
 
 const COMMANDS: Record<string, { readonly help: string; readonly run: (args: string[]) => Promise<void> }> = {
   up: { help: "Start the sandbox, unless it is already running", run: startSandbox },

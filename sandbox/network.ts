@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { SANDBOX_CONTROL_PLANE, SANDBOX_NETWORK, SANDBOX_NODES, SANDBOX_RUN_DIR } from "./config";
-import { writeFileWithParents, runHostCommandSync, tryHostCommandSync } from "./run";
+import { writeFileWithParents, runHostCommandSync, tryHostCommandSync } from "../scripts/lib/run";
 
 interface NetworkAttachment {
   readonly netns: string;

@@ -5,11 +5,11 @@ import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { createNodeCgroup } from "./cgroups";
 import { getContainerdSocketPath, type SandboxNode, getSandboxPaths, SANDBOX_RUN_DIR } from "./config";
-import { LOCAL_IMAGE_NAMES } from "../images/names";
-import { startKubeProxy } from "./controlplane";
+import { LOCAL_IMAGE_NAMES } from "../scripts/images/names";
+import { startKubeProxy } from "./controlPlane";
 import { SANDBOX_PKI_FILES } from "./pki";
 import { renderCniConfig, renderContainerdConfig, renderKubeletConfig, renderRuncWrapper } from "./render";
-import { writeFileWithParents, runHostCommand, pollUntilTrue } from "./run";
+import { writeFileWithParents, runHostCommand, pollUntilTrue } from "../scripts/lib/run";
 import { startSandboxDaemon } from "./daemon";
 
 /** Hard-links the golden image store into a node. Only the databases are really copied. */

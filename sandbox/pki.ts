@@ -1,6 +1,6 @@
 /**
  * Creates the cluster's certificates and kubeconfigs at each `up`. They are valid for a year.
- * testkit/apiserver uses this module too.
+ * test/kit/apiserver uses this module too.
  */
 import { webcrypto } from "node:crypto";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ import {
   SANDBOX_NODES,
   getSandboxPaths,
 } from "./config";
-import { writeFileWithParents } from "./run";
+import { writeFileWithParents } from "../scripts/lib/run";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const YEAR_MS = 365 * 24 * 3600 * 1000;

@@ -8,10 +8,10 @@
 import { chmod, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { V1PersistentVolume, V1PersistentVolumeClaim, V1StorageClass } from "@kubernetes/client-node";
-import { getErrorMessage } from "../api/kinds/errorText";
-import { HttpKubeClient } from "../kube/client";
-import { KubeInformer } from "../kube/informer";
-import { toObjectRef, type KubeObject } from "../kube/objects";
+import { getErrorMessage } from "../lib/errorMessage";
+import { HttpKubeClient } from "../lib/kube/client";
+import { KubeInformer } from "../lib/kube/informer";
+import { toObjectRef, type KubeObject } from "../lib/kube/objects";
 
 type Claim = V1PersistentVolumeClaim & KubeObject;
 type Volume = V1PersistentVolume & KubeObject;

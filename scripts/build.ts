@@ -17,21 +17,21 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { dump, load, loadAll } from "js-yaml";
-import { PACKED_BUNDLES_FILE } from "../images/packages";
-import type { PackedBundles } from "./install/program";
+import { PACKED_BUNDLES_FILE } from "./images/packages";
+import type { PackedBundles } from "../cli/install/moduleDelivery";
 import config from "../package.json";
 import { writeHelmChart } from "./chart";
-import type { InstallOptions } from "./install/manifest";
-import { parseInstallOptions } from "./install/options";
+import type { InstallOptions } from "../cli/install/manifest";
+import { parseInstallOptions } from "../cli/install/options";
 import {
   buildManifestsFromOutputs,
   computeBundleRevision,
   type KubernetesManifest,
   type InstallBuildOutputs,
-} from "./manifests";
+} from "../cli/install/buildManifests";
 import { CHECKOUT_ROOT } from "./lib/directories";
 import { listPodProgramSourceFiles, listModuleSourceFiles } from "./lib/sourceFiles";
-import { reportScriptFailure } from "./fail";
+import { reportScriptFailure } from "./lib/fail";
 
 const DIST = join(CHECKOUT_ROOT, "dist");
 const OUTPUTS = { bundle: "pepr-porpoise.js", generated: "pepr-module-porpoise.yaml" } as const;
@@ -88,7 +88,7 @@ export const loadBuildOutputs = (): InstallBuildOutputs => ({
 /** Loads the packed bundles, and first repacks them if a source has changed. */
 function loadPackedBundles(): readonly PackedBundles[] {
   if (!isNewer(PACKED_BUNDLES_FILE, [...listModuleSourceFiles(), ...listPodProgramSourceFiles()]))
-    runNodeScript("packing the bundles", ["--import", "tsx", "images/packages.ts"]);
+    runNodeScript("packing the bundles", ["--import", "tsx", "scripts/images/packages.ts"]);
   return JSON.parse(readFileSync(PACKED_BUNDLES_FILE, "utf8")) as readonly PackedBundles[];
 }
 

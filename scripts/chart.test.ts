@@ -1,4 +1,4 @@
-/** Tests chart generation. test/installation/chart.test.ts tests the chart with Helm. */
+/** Tests chart generation. test/installation/helmChart.test.ts tests the chart with Helm. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import config from "../package.json";
 import { readSamplePeprBuild } from "../test/samples/peprBuild";
 import { readInstallOptionsFromEnv } from "./build";
 import { writeHelmChart, type InstallManifestBuilder } from "./chart";
-import { buildInstallManifests } from "./manifests";
+import { buildInstallManifests } from "../cli/install/buildManifests";
 
 let directory: string;
 beforeEach(() => (directory = mkdtempSync(join(tmpdir(), "porpoise-chart-"))));

@@ -7,7 +7,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import { dump, load } from "js-yaml";
 import { COMPONENT_IMAGES } from "../api/mysql/images";
-import { buildOperatorRbac, type OperatorRbacRules } from "./install/accounts";
+import { buildOperatorRbac, type OperatorRbacRules } from "../cli/install/serviceAccounts";
 import {
   PART_OF_PORPOISE_LABEL,
   CONTROLLER_DEPLOYMENT_NAME,
@@ -16,10 +16,10 @@ import {
   isWebhookConfiguration,
   type InstallOptions,
   type KubernetesManifest,
-} from "./install/manifest";
-import { OPENSHIFT_NONROOT_BINDING } from "./install/openshift";
-import { parseInstallOptions } from "./install/options";
-import type { DeploymentSpec } from "./install/workloads";
+} from "../cli/install/manifest";
+import { OPENSHIFT_NONROOT_BINDING } from "../cli/install/openshift";
+import { parseInstallOptions } from "../cli/install/options";
+import type { DeploymentSpec } from "../cli/install/deployments";
 
 const CHART_SOURCE_DIR = join(__dirname, "..", "charts", "porpoise");
 /** The CRDs are not in crds/, because Helm never upgrades the files in that directory. */

@@ -9,7 +9,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { load } from "js-yaml";
 import { format } from "prettier";
-import { CONTROLLER_PERMISSIONS } from "../capabilities/rights";
+import { CONTROLLER_PERMISSIONS } from "../capabilities/permissions";
 import { ADMISSION_PERMISSIONS } from "../webhooks/common/source";
 import { version } from "../package.json";
 import { renderMonitoringExamples } from "./generate/monitoring";

@@ -10,7 +10,7 @@ const read = (path: string): string => readFileSync(join(__dirname, "..", path),
 test.each([
   ["docs/install.md", /Kubernetes 1\.(\d+) or later/g],
   ["charts/porpoise/Chart.yaml", /kubeVersion: ">=1\.(\d+)\.0-0"/g],
-  // test/installation/schemas.test.ts
+  // test/installation/crdValidation.test.ts
   ["sandbox/go/schemas/oldest.mod", /k8s\.io\/apiextensions-apiserver v0\.(\d+)\.0/g],
 ])("%s names the oldest supported Kubernetes version", (path, pattern) => {
   const named = [...read(path).matchAll(pattern)].map(([, minor]) => Number(minor));

@@ -3,11 +3,11 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build as bundle } from "esbuild";
 import { buildConsolePageDefine } from "../cli/console/bundle";
-import { trimKubeClientPlugin } from "../cli/plugin/loginsAlone";
+import { trimKubeClientPlugin } from "../cli/plugin/trimKubeClient";
 import { MANIFEST_PARTS_FILE, stripLargeManifestParts } from "../cli/porpoise/packaged";
 import { buildDistribution, loadBuildOutputs } from "./build";
 import { CHECKOUT_ROOT } from "./lib/directories";
-import { reportScriptFailure } from "./fail";
+import { reportScriptFailure } from "./lib/fail";
 import { renderThirdPartyLicences } from "./licences";
 
 const FOLDER = join(CHECKOUT_ROOT, "dist", "cli");
@@ -16,7 +16,7 @@ const FOLDER = join(CHECKOUT_ROOT, "dist", "cli");
 const PAGE = "cli/console/page/main.tsx";
 
 /** The entry points of the bundles in the manifest. */
-const POD_ENTRY_POINTS = ["pepr.ts", "agent/main.ts", "agent/supervisor/main.ts", "backup/main.ts"];
+const POD_ENTRY_POINTS = ["pepr.ts", "agent/main.ts", "agent/supervisor/main.ts", "workloads/backup/main.ts"];
 
 async function prepare(): Promise<void> {
   // The package must not depend on the environment in which it is built.

@@ -6,7 +6,7 @@
 import { spawnSync } from "node:child_process";
 import { buildDistribution, isBuildUpToDate, PEPR_CLI_PATH } from "./build";
 import { CHECKOUT_ROOT } from "./lib/directories";
-import { reportScriptFailure } from "./fail";
+import { reportScriptFailure } from "./lib/fail";
 import { runPorpoiseFromCheckout } from "./porpoise";
 
 export interface PeprCommand {

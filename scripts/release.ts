@@ -8,18 +8,18 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import type { CpuArchitecture } from "../images/architecture";
-import { listShippedNpmPackages, UNUSED_NPM_PACKAGES } from "../images/base";
-import { POD_BUNDLE_ENTRY_POINTS } from "../images/bundle";
-import { REPRODUCIBLE_TAR_FLAGS } from "../images/pack";
-import { writeMultiPlatformImage } from "../images/platforms";
+import type { CpuArchitecture } from "./images/architecture";
+import { listShippedNpmPackages, UNUSED_NPM_PACKAGES } from "./images/base";
+import { POD_BUNDLE_ENTRY_POINTS } from "./images/bundle";
+import { REPRODUCIBLE_TAR_FLAGS } from "./images/oci";
+import { writeMultiPlatformImage } from "./images/platforms";
 import { version } from "../package.json";
 import { buildMysqlReleaseImage, buildPorpoiseReleaseImage } from "../sandbox/images";
-import { LOCAL_IMAGE_NAMES } from "../images/names";
-import { installMissingAptPackages } from "../sandbox/apt";
-import { runHostCommand } from "../sandbox/run";
+import { LOCAL_IMAGE_NAMES } from "./images/names";
+import { installMissingAptPackages } from "./lib/apt";
+import { runHostCommand } from "./lib/run";
 import { CHECKOUT_ROOT } from "./lib/directories";
-import { reportScriptFailure } from "./fail";
+import { reportScriptFailure } from "./lib/fail";
 import { listBundledNpmPackages } from "./licences";
 import { getReleaseFileNames, findReleaseProblems, writeReleaseChecksums } from "./release/check";
 import {
@@ -28,7 +28,7 @@ import {
   parseNpmPackageList,
   type ThirdPartyPackage,
   type ReleaseFileContents,
-} from "./release/contents";
+} from "./release/sbom";
 
 const FOLDER = join(CHECKOUT_ROOT, "dist", "release");
 /** Holds intermediate files. */

@@ -2,10 +2,10 @@
  * Runs the test commands of docs/testing.md for `make`, for example `scripts/test.ts unit`. All stages run
  * even if one fails. The last line has the totals: `N passed, N failed`.
  */
-import { formatTestTotals, formatTestSummary, type TestStepResult } from "./test/counts";
-import { listFeatureTestStages, listTestStages, type TestStep } from "./test/parts";
+import { formatTestTotals, formatTestSummary, type TestStepResult } from "./test/summary";
+import { listFeatureTestStages, listTestStages, type TestStep } from "./test/stages";
 import { killChildrenOnInterrupt } from "./test/run";
-import { reportScriptFailure } from "./fail";
+import { reportScriptFailure } from "./lib/fail";
 
 /** CI kills a run after 90 minutes. Steps time out shortly before that, so that the summary can name them. */
 const MAX_CI_MINUTES = 84;

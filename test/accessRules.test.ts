@@ -9,7 +9,7 @@ import { describe, expect, test } from "vitest";
 import { ACCESS_RULES, findAccessDenial, type CrossNamespaceAction } from "../api/kinds/access";
 import { API_VERSION } from "../api/kinds/names";
 import { formatAdmissionDenial } from "../api/kinds/problem";
-import { ADMISSION_RULES_BY_KIND } from "../testkit/controller/admissions";
+import { ADMISSION_RULES_BY_KIND } from "./kit/controller/admissions";
 import { createReaderWithDeadline } from "../webhooks/common/reader";
 
 interface Schema {

@@ -9,7 +9,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../webhooks/common/sample";
+} from "./samples/webhookResources";
 import { userAdmission } from "../webhooks/mysqluser/admission";
 
 const page = readFileSync(join(__dirname, "../docs/accounts.md"), "utf8");

@@ -3,9 +3,9 @@ import express from "express";
 import { createServer, request, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { runAdmissionReview } from "../webhooks/answer";
+import { runAdmissionReview } from "../webhooks/decision";
 import { AdmissionMetrics, parseDeniedField } from "../webhooks/metrics";
-import { sleep } from "../testkit/waits";
+import { sleep } from "./kit/waits";
 
 let metrics: AdmissionMetrics;
 let server: Server;

@@ -6,18 +6,18 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
 import { describe, expect, test } from "vitest";
-import { UNLISTED_SCHEMA_CASES } from "./samples/admission/beside";
-import { SCHEMA_REJECTION_CASES } from "./samples/admission/bySchema";
-import { WEBHOOK_REJECTION_CASES } from "./samples/admission/byWebhook";
+import { UNLISTED_SCHEMA_CASES } from "./samples/admission/unlistedSchemaCases";
+import { SCHEMA_REJECTION_CASES } from "./samples/admission/schemaCases";
+import { WEBHOOK_REJECTION_CASES } from "./samples/admission/webhookCases";
 import { renderAdmissionPage } from "./samples/admission/page";
 import { ADMISSION_ADVICE_ROWS, ALL_REJECTION_ROWS } from "./samples/admission/rows";
-import type { AdmissionCase } from "./samples/admission/things";
-import { ADMISSION_WARNING_CASES } from "./samples/admission/warned";
+import type { AdmissionCase } from "./samples/admission/fixtures";
+import { ADMISSION_WARNING_CASES } from "./samples/admission/warningCases";
 
 const ROOT = join(__dirname, "..");
 const PAGE = join(ROOT, "docs/admission.md");
 
-/** The cases that test/process/admission.test.ts runs. */
+/** The cases that test/process/core/admission.test.ts runs. */
 const REJECTION_CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES, ...WEBHOOK_REJECTION_CASES];
 const listMessages = (cases: readonly AdmissionCase[]): readonly string[] => cases.map(({ says }) => says);
 

@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 import { version } from "../package.json";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
-import { runHostCommand } from "../sandbox/run";
-import { getPathWithoutNodeModules } from "../testkit/systemPath";
-import { readDocCommands } from "./samples/page";
+import { runHostCommand } from "../scripts/lib/run";
+import { getPathWithoutNodeModules } from "./kit/systemPath";
+import { readDocCommands } from "./samples/docCommands";
 
 const node = (...args) =>
   runHostCommand("node", args, { cwd: CHECKOUT_ROOT, env: { PATH: getPathWithoutNodeModules() } });

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { computeCloneLimitOptions } from "../agent/replication/cloneLimits";
 import type { MySQLClusterStatus } from "../api/kinds/mysqlcluster";
-import { formatCloneEstimate } from "../webhooks/common/copy";
+import { formatCloneEstimate } from "../webhooks/common/cloneEstimate";
 
 const status: MySQLClusterStatus = {
   primary: "shop-0",

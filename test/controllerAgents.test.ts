@@ -2,13 +2,13 @@
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { MemberStatus } from "../api/wire/memberStatus";
-import type { AgentUpdateResponse } from "../api/wire/renewal";
+import type { AgentUpdateResponse } from "../api/wire/agentUpdate";
 import { buildInstanceHostname } from "../api/kinds/names";
 import { createAgentApiApp, type AgentApi } from "../agent/http/apps";
 import { listenWithMutualTls, type HttpListener } from "../agent/http/servers";
-import { HttpAgentClient, type AgentAddress, type AgentTlsCredentials } from "../agentClient/agents";
-import { buildSampleMemberStatus } from "../testkit/controller/fakes";
-import { createTestCa } from "../testkit/certificates";
+import { HttpAgentClient, type AgentAddress, type AgentTlsCredentials } from "../lib/agentClient/client";
+import { buildSampleMemberStatus } from "./kit/controller/fakes";
+import { createTestCa } from "./kit/certificates";
 
 const host = buildInstanceHostname("shop", "shop-0", "retail");
 const address: AgentAddress = { ip: "127.0.0.1", host };

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
-import { decideBootstrapVote, buildBootstrapVote } from "../agent/group/agree";
+import { decideBootstrapVote, buildBootstrapVote } from "../agent/group/bootstrapVote";
 import { decideGroupAction, hasGroupDissolved } from "../agent/group/decide";
 import type {
   GroupPeerReport,
@@ -180,7 +180,10 @@ test("a member does not act on changing or outdated reports", () => {
 });
 
 test("the startup probe of a group member does not depend on the group", () => {
-  const golden = readFileSync(join(__dirname, "../capabilities/instances/testdata/group.yaml"), "utf8");
+  const golden = readFileSync(
+    join(__dirname, "../capabilities/scaling/instances/testdata/group.yaml"),
+    "utf8",
+  );
   expect(golden).toMatch(/startupProbe:\n\s+httpGet:\n\s+path: \/livez/);
   expect(golden).toMatch(/name: PORPOISE_TOPOLOGY\n\s+value: group/);
 });

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { ANNOTATION, LABEL } from "../api/kinds/labels";
 
 const ROOT = join(__dirname, "..");
-const FOLDERS = ["api", "agent", "agentClient", "backup", "capabilities", "kube", "scripts", "webhooks"];
+const FOLDERS = ["api", "agent", "capabilities", "cli/install", "lib", "scripts", "webhooks", "workloads"];
 /** The pattern excludes the API version, porpoise.dev/v1. */
 const KEY = /\bporpoise\.dev\/[a-z][a-z-]+\b/g;
 

@@ -5,9 +5,9 @@
 import { expect, test } from "vitest";
 import { createAgentMetrics } from "../agent/http/metrics";
 import { EMPTY_MEMBER_HISTORY } from "../agent/topology/history";
-import { HealthServer } from "../capabilities/installation/monitor";
-import { createControllerMetrics } from "../capabilities/run/metrics";
-import { buildSampleMemberStatus } from "../testkit/controller/fakes";
+import { HealthServer } from "../capabilities/core/installation/healthServer";
+import { createControllerMetrics } from "../capabilities/core/run/metrics";
+import { buildSampleMemberStatus } from "./kit/controller/fakes";
 import { AdmissionMetrics } from "../webhooks/metrics";
 
 const NOW = 1_800_000_000;

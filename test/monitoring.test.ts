@@ -10,8 +10,8 @@ import { EMPTY_MEMBER_HISTORY } from "../agent/topology/history";
 import { createAgentMetrics } from "../agent/http/metrics";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { EVENT_TYPE_BY_REASON } from "../api/kinds/events";
-import { HealthServer } from "../capabilities/installation/monitor";
-import { createControllerMetrics } from "../capabilities/run/metrics";
+import { HealthServer } from "../capabilities/core/installation/healthServer";
+import { createControllerMetrics } from "../capabilities/core/run/metrics";
 import { AdmissionMetrics } from "../webhooks/metrics";
 
 const read = (page: string): string => readFileSync(join(__dirname, "../docs", page), "utf8");

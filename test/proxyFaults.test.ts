@@ -1,6 +1,6 @@
 /** Tests the fault plans and the connection check of the proxy fault suite. */
 import { expect, test } from "vitest";
-import { CONNECTION_CLOSED, CONNECTION_HUNG, findMisroutedConnections } from "./process/crowd";
+import { CONNECTION_CLOSED, CONNECTION_HUNG, findMisroutedConnections } from "./process/proxyClients";
 import { PROXY_FAULTS, planProxyIncident, CONTAINERS_BY_PROXY_TYPE } from "./proxyFaults/plan";
 
 test("the proxy check reports writers on a replica and connections that hang", () => {

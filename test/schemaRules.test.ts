@@ -1,10 +1,10 @@
-/** Every CEL rule must have a case that test/process/admission.test.ts sends to a real API server. */
+/** Every CEL rule must have a case that test/process/core/admission.test.ts sends to a real API server. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { UNLISTED_SCHEMA_CASES } from "./samples/admission/beside";
-import { SCHEMA_REJECTION_CASES } from "./samples/admission/bySchema";
+import { UNLISTED_SCHEMA_CASES } from "./samples/admission/unlistedSchemaCases";
+import { SCHEMA_REJECTION_CASES } from "./samples/admission/schemaCases";
 import { listSchemaRules } from "./samples/admission/schemaRules";
 
 const CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].map(({ create, there = [], says }) => ({

@@ -1,9 +1,9 @@
 /** The controller's site procedures against two real SiteKeepers, with a failure at every step. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { parseWriterEpochLine, formatWriterEpochLine } from "../api/wire/site";
-import type { SitePrimaryClient } from "../capabilities/run/otherCluster";
-import { decideSiteRole } from "../capabilities/sites/decideRole";
-import { switchOverSites } from "../capabilities/sites/handOver";
+import type { SitePrimaryClient } from "../capabilities/core/run/siteClients";
+import { decideSiteRole } from "../capabilities/failover/sites/decideRole";
+import { switchOverSites } from "../capabilities/failover/sites/siteSwitchover";
 import { createMysqlError, simulateSites, type SimulatedSite } from "./samples/simulatedSite";
 
 /** Longer than a writer stays closed without a further order. */

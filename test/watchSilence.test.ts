@@ -5,11 +5,11 @@
 import https from "node:https";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { KubeInformer } from "../kube/informer";
-import { streamWatchEvents } from "../kube/stream";
-import { createTestCa } from "../testkit/certificates";
-import { sleep } from "../testkit/waits";
-import type { KubeListPage, KubeListQuery, KubeWatchSource, KubeWatchListener } from "../kube/port";
+import { KubeInformer } from "../lib/kube/informer";
+import { streamWatchEvents } from "../lib/kube/stream";
+import { createTestCa } from "./kit/certificates";
+import { sleep } from "./kit/waits";
+import type { KubeListPage, KubeListQuery, KubeWatchSource, KubeWatchListener } from "../lib/kube/port";
 
 /** Replaces the production value of 90 s. */
 const SILENCE_MS = 1_200;

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
 import type { PorpoiseResource } from "../api/kinds/object";
 import type { MySQLClusterKind } from "../kinds";
-import { ADMISSION_RULES_BY_KIND } from "../testkit/controller/admissions";
+import { ADMISSION_RULES_BY_KIND } from "../test/kit/controller/admissions";
 import { createDeletionHandler, createValidationHandler, createMutationHandler } from "./index";
-import { buildShopCluster } from "./mysqlcluster/sample";
+import { buildShopCluster } from "../test/samples/webhookCluster";
 
 type AdmissionRequest = ConstructorParameters<typeof PeprValidateRequest<MySQLClusterKind>>[0];
 

@@ -5,7 +5,7 @@
 import type { Capability, PeprMutateRequest, PeprValidateRequest, a } from "pepr";
 import type { PorpoiseResource, ClusterRef } from "../api/kinds/object";
 import { PEPR_KIND_CLASSES, type PorpoiseKindName } from "../kinds";
-import { runAdmissionReview, type AdmissionDecision } from "./answer";
+import { runAdmissionReview, type AdmissionDecision } from "./decision";
 import type { AdmissionHandlers } from "./common/admission";
 import { createReaderWithDeadline, type AdmissionDataSource } from "./common/reader";
 

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import { WEBHOOK_FAILURE_STATUS } from "./answer";
+import { WEBHOOK_FAILURE_STATUS } from "./decision";
 
 interface AdmissionReview {
   readonly request?: { readonly kind?: { readonly kind?: string }; readonly operation?: string };

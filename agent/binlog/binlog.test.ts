@@ -13,7 +13,7 @@ import {
   writeSampleBinlogs,
   type SampleBinlogSpec,
 } from "../../test/samples/binlog";
-import { truncateBinlogTail } from "./cutTail";
+import { truncateBinlogTail } from "./truncateTail";
 import { scanBinlogFile, type BinlogTransaction } from "./scan";
 import { findErrantTail } from "./tail";
 

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { BINLOG_MAGIC } from "../../api/mysql/binlog";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { streamDecryptedLog } from "./copyRanges";
-import { truncateBinlogTail } from "./cutTail";
+import { truncateBinlogTail } from "./truncateTail";
 import type { BinlogKeyLookup } from "./encrypted";
 import { readGtidsFromLogs } from "./locate";
 import { scanBinlogFile } from "./scan";

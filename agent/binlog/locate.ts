@@ -4,7 +4,7 @@
  * of files.
  */
 import { existsSync } from "node:fs";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import {
   countGtids,
   EMPTY_GTID_SET,

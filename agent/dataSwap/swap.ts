@@ -6,9 +6,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import { replaceFileAtomically } from "../../lib/replaceFile";
 import type { RestoreSwapRequest } from "../../api/wire/restore";
-import { fsyncPath } from "../../api/wire/syncPath";
+import { fsyncPath } from "../../lib/fsyncPath";
 import { updateAgentStateFile } from "../store/store";
 import { buildRecordAfterDataSwap } from "../store/record";
 

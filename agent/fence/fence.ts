@@ -4,7 +4,7 @@
  * request is part of the intent, which is stored on the volume and so survives agent and pod restarts.
  */
 import type { FencedInstance, ClusterIntent } from "../../api/wire/intent";
-import { pollOnSharedTimer } from "../glance";
+import { pollOnSharedTimer } from "../pollTimer";
 import type { AgentLogger } from "../log";
 import type { ReplicationTopology } from "../topology/topology";
 

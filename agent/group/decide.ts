@@ -5,8 +5,8 @@ import {
   isMajorityOfDesiredMembers,
   formatMissingGtids,
   filterRecentReports,
-} from "./accounts";
-import { decideGroupBootstrap, buildWaitAction } from "./found";
+} from "./reports";
+import { decideGroupBootstrap, buildWaitAction } from "./bootstrap";
 import type { GroupPeerReport, ReceivedGroupReport, GroupAction, DesiredGroupState } from "./types";
 
 export interface GroupDecisionInput {

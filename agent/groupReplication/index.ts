@@ -1,6 +1,6 @@
 /** Implements GroupMysqldPort for a real mysqld. */
 import { rm } from "node:fs/promises";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { bootMysqld, bootMysqldForClone, openFenceSessions, removeDoublewriteFiles } from "../mysqld/boot";
 import { closeMysqldToClients } from "../mysqld/gate";
@@ -10,14 +10,19 @@ import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { buildSetReadOnlySql, getReplicationAccount, buildSetGlobalSql } from "../mysqld/sql";
 import { isStartupUnfinished, reapplyStartupSettings, resumeMysqldStartup } from "../mysqld/startupSteps";
 import { runUnloggedOnFencedServer } from "../mysqld/unlogged";
-import { MysqldUsageSampler } from "../replication/counts";
-import { ManagedMysqld } from "../replication/keptMysqld";
+import { MysqldUsageSampler } from "../replication/usageSampler";
+import { ManagedMysqld } from "../replication/managedMysqld";
 import { updateReplicationLag, UNKNOWN_REPLICATION_LAG } from "../replication/lag";
-import { stopRemoteChannelForSwitchover } from "../replication/verbs/otherSite";
+import { stopRemoteChannelForSwitchover } from "../replication/actions/remoteCluster";
 import { loadSiteDemotion, readSiteWriterRows, isReadOnlyBySiteRole } from "../site/rows";
 import { MYSQLD_RESTART_EXIT_CODE } from "../supervisor/protocol";
 import type { LeadershipEpoch, MemberId } from "../topology/member";
-import { parseGroupObservation, parseLeaderRow, type GroupObservation, type GroupLeaderRow } from "./look";
+import {
+  parseGroupObservation,
+  parseLeaderRow,
+  type GroupObservation,
+  type GroupLeaderRow,
+} from "./observation";
 import type { GroupMysqldListener, GroupMysqldPort, MultiPrimarySettings } from "./port";
 import {
   buildGroupGrantSql,

@@ -4,7 +4,7 @@
  */
 import type { MemberMysqld } from "../replication/control";
 import type { LeadershipEpoch, MemberId } from "../topology/member";
-import type { GroupObservation, GroupLeaderRow } from "./look";
+import type { GroupObservation, GroupLeaderRow } from "./observation";
 import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";
 
 export interface GroupMysqldListener {
@@ -16,7 +16,7 @@ export interface GroupMysqldListener {
 
 /** The settings under which a member of a multi-primary group accepts clients. */
 export interface MultiPrimarySettings {
-  /** The member's `auto_increment_offset` (agent/group/writers.ts). */
+  /** The member's `auto_increment_offset` (agent/group/multiPrimary.ts). */
   readonly slot: number;
   /** `spec.readOnly` */
   readonly refusesWrites: boolean;

@@ -1,7 +1,7 @@
 /** Checks the exact text of the Group Replication statements, and the parsing of their results. */
 import { expect, test } from "vitest";
 import { buildSetReadOnlySql, buildSetGlobalSql } from "../mysqld/sql";
-import { parseGroupObservation } from "./look";
+import { parseGroupObservation } from "./observation";
 import {
   buildBootstrapFlagSql,
   buildUpdateLeaderRowSql,

@@ -1,10 +1,10 @@
 /** Builds the SQL statements for Group Replication. */
 import { escape } from "mysql2";
 import type { ClusterIntent } from "../../api/wire/intent";
-import { MAX_GROUP_SIZE } from "../group/writers";
-import { REPLICATION_PORT_PRIVILEGE } from "../mysqld/entrance";
+import { MAX_GROUP_SIZE } from "../group/multiPrimary";
+import { REPLICATION_PORT_PRIVILEGE } from "../mysqld/replicationPort";
 import type { MysqlCredentials } from "../mysqld/options";
-import type { GroupLeaderRow } from "./look";
+import type { GroupLeaderRow } from "./observation";
 
 /**
  * Options for my.cnf, under which mysqld never joins a group automatically. All others are set before each

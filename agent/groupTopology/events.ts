@@ -1,7 +1,7 @@
 /** Builds the Kubernetes events for changes in a group. The reasons are in api/kinds/events.ts. */
 import { EVENT_TYPE_BY_REASON, type EventReason } from "../../api/kinds/events";
 import { getInstanceName } from "../../api/kinds/names";
-import type { KubernetesEventText } from "../topology/surroundings";
+import type { KubernetesEventText } from "../topology/dependencies";
 import { findMemberByServerUuid, type GroupMemberState } from "./state";
 
 const buildEvent = (reason: EventReason, message: string): KubernetesEventText => ({

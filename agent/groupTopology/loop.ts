@@ -3,12 +3,12 @@
  * decisions are made in agent/group. The member keeps reporting while an action is running.
  */
 import type { GroupMemberReport } from "../../api/wire/group";
-import { decideBootstrapVote, buildBootstrapVote } from "../group/agree";
+import { decideBootstrapVote, buildBootstrapVote } from "../group/bootstrapVote";
 import { decideGroupAction, hasGroupDissolved } from "../group/decide";
-import { isSameGroup, computeLastGroup } from "../group/remember";
+import { isSameGroup, computeLastGroup } from "../group/lastGroup";
 import type { GroupAction } from "../group/types";
-import { GroupStateStore, type GroupLoopDependencies, type DesiredGroupCluster } from "./desk";
-import { GroupActionExecutor } from "./orders";
+import { GroupStateStore, type GroupLoopDependencies, type DesiredGroupCluster } from "./stateStore";
+import { GroupActionExecutor } from "./executor";
 import {
   buildGroupPeerReport,
   isGroupLeader,

@@ -1,6 +1,6 @@
 /** Derives the topology-independent view of this member from its group state. */
 import { getInstanceName } from "../../api/kinds/names";
-import { filterRecentReports } from "../group/accounts";
+import { filterRecentReports } from "../group/reports";
 import type { MemberSummary, ReadEndpointCandidate } from "../topology/member";
 import type { SwitchoverTargetResult } from "../topology/topology";
 import { isGroupLeader, findGroupLeader, findMemberByServerUuid, type GroupMemberState } from "./state";

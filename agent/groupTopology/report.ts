@@ -1,8 +1,8 @@
 /** Builds the status that a group member reports to users and the controller. */
 import { getInstanceName } from "../../api/kinds/names";
 import type { PeerStatus } from "../../api/wire/memberStatus";
-import { containsAllGtids, formatMissingGtids, filterRecentReports } from "../group/accounts";
-import type { DesiredGroupCluster } from "./desk";
+import { containsAllGtids, formatMissingGtids, filterRecentReports } from "../group/reports";
+import type { DesiredGroupCluster } from "./stateStore";
 import type { TopologyStatusReport } from "../topology/member";
 import {
   isGroupLeader,

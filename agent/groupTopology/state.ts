@@ -2,8 +2,8 @@
 import type { GroupMemberReport } from "../../api/wire/group";
 import type { FailoverRecord, MysqldState } from "../../api/wire/memberStatus";
 import type { ReceivedGroupReport, LastKnownGroup, GroupAction, GroupBootstrapRequest } from "../group/types";
-import { selectMultiPrimaryLeader } from "../group/writers";
-import type { GroupObservation } from "../groupReplication/look";
+import { selectMultiPrimaryLeader } from "../group/multiPrimary";
+import type { GroupObservation } from "../groupReplication/observation";
 import type { MultiPrimarySettings } from "../groupReplication/port";
 import type { AgentStateStore } from "../store/store";
 import type { LeadershipStage } from "../topology/member";

@@ -5,8 +5,8 @@ import {
   createFakeMemberClock,
   FakeGroupMember,
   FakeReplicationGroup,
-} from "../../test/samples/playedGroup";
-import { waitUntil } from "../../testkit/waits";
+} from "../../test/samples/fakeGroup";
+import { waitUntil } from "../../test/kit/waits";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { GroupMysqldPort } from "../groupReplication/port";
 import { silentLog } from "../log";

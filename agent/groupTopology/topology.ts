@@ -2,12 +2,12 @@
  * The Group Replication topology (docs/adr/0033). The group elects the primary and certifies transactions.
  * The agents bootstrap the group, rejoin members, and open mysqld on the group's primary.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { getInstanceName } from "../../api/kinds/names";
 import { GROUP_MEMBER_REPORT_SCHEMA } from "../../api/wire/group";
 import type { ClusterIntent } from "../../api/wire/intent";
 import { parseWireMessage } from "../../api/wire/schema";
-import { computeAutoIncrementOffset } from "../group/writers";
+import { computeAutoIncrementOffset } from "../group/multiPrimary";
 import type { GroupMysqldPort } from "../groupReplication/port";
 import type { AgentLogger } from "../log";
 import type { PeerNetwork } from "../peers";
@@ -15,7 +15,7 @@ import type { ClockPort } from "../ports";
 import type { AgentStateStore } from "../store/store";
 import { EMPTY_MEMBER_HISTORY, recordLeadershipTransition, type MemberHistory } from "../topology/history";
 import type { MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "../topology/member";
-import type { TopologyPublisher, TopologyMetricsRecorder } from "../topology/surroundings";
+import type { TopologyPublisher, TopologyMetricsRecorder } from "../topology/dependencies";
 import type {
   PeerMessageSender,
   DataSwapReadiness,
@@ -24,7 +24,7 @@ import type {
   SwitchoverTargetResult,
   ReplicationTopology,
 } from "../topology/topology";
-import type { GroupLoopDependencies, DesiredGroupCluster } from "./desk";
+import type { GroupLoopDependencies, DesiredGroupCluster } from "./stateStore";
 import { buildGroupChangeEvent } from "./events";
 import { GroupMemberLoop } from "./loop";
 import {
@@ -36,7 +36,7 @@ import {
 } from "./member";
 import { buildGroupStatusReport } from "./report";
 import { isGroupLeader, type GroupMemberState } from "./state";
-import { deriveDesiredGroupCluster } from "./wanted";
+import { deriveDesiredGroupCluster } from "./desiredState";
 
 export interface GroupTopologyOptions {
   readonly instance: string;

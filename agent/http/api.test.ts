@@ -6,7 +6,7 @@ import type { MemberSummary } from "../topology/member";
 import type { SwitchoverTargetResult, ReplicationTopology } from "../topology/topology";
 import { createAgentApi, createHealthEndpoints, type AgentApiDependencies } from "./api";
 import type { AgentMetrics } from "./metrics";
-import type { SwitchoverCheckResult } from "./transferCheck";
+import type { SwitchoverCheckResult } from "./switchoverCheck";
 
 const stubDependencies = (topology: Partial<ReplicationTopology>, more: object = {}): AgentApiDependencies =>
   ({ topology, ...more }) as unknown as AgentApiDependencies;

@@ -7,7 +7,7 @@ import { mkdir, readFile } from "node:fs/promises";
 import * as path from "node:path";
 import { formatGtidSet, parseGtidSet, unionGtidSets, type GtidText } from "../../api/mysql/gtid";
 import { CLUSTER_INTENT_SCHEMA, type ClusterIntent } from "../../api/wire/intent";
-import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import { replaceFileAtomically } from "../../lib/replaceFile";
 import { parseWireMessage, parseWireMessageJson } from "../../api/wire/schema";
 
 export type IntentUpdateResult =

@@ -5,7 +5,7 @@ import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { AcknowledgementWaits } from "../mysqld/snapshot";
 import type { MemberHistory } from "../topology/history";
-import type { TopologyMetricsRecorder } from "../topology/surroundings";
+import type { TopologyMetricsRecorder } from "../topology/dependencies";
 
 export interface AgentMetrics {
   readonly traffic: TopologyMetricsRecorder;

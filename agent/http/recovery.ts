@@ -6,7 +6,7 @@
  */
 import { randomBytes, randomUUID, timingSafeEqual } from "node:crypto";
 import { appendFile } from "node:fs/promises";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { getInstanceName } from "../../api/kinds/names";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import {

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { silentLog } from "../log";
 import { createDurableRaftState, createInitialRaftState } from "../raft/state";
 import type { RaftEvent, RaftState } from "../raft/types";
-import { getDataSwapReadiness } from "../raftTopology/closure";
+import { getDataSwapReadiness } from "../raftTopology/swapReadiness";
 import { createFakeRaftTopology } from "../../test/samples/topology";
 import {
   createInPlaceRestoreHandler,

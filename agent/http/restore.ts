@@ -9,7 +9,7 @@ import {
   type RestoreSwapRequest,
 } from "../../api/wire/restore";
 import { parseWireMessage } from "../../api/wire/schema";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { getInstanceName } from "../../api/kinds/names";
 import type { AgentLogger } from "../log";
 import type { DataSwapReadiness, ReplicationTopology } from "../topology/topology";
@@ -17,7 +17,7 @@ import {
   deletePreservedAccounts,
   preserveLocalServerAccounts,
   type LocalMysqldPaths,
-} from "../mysqld/keptAccounts";
+} from "../mysqld/preservedAccounts";
 import {
   deleteInactiveRestoreData,
   isDataSwapPending,

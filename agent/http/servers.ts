@@ -8,9 +8,9 @@ import type { Server, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Express } from "express";
 import { checkPeerIdentity, type CertificateSource, type PeerNetwork } from "../peers";
-import { CALLER_INSTANCE_HEADER, FRAME_CHANNEL_PROTOCOL } from "../peers/wire";
+import { CALLER_INSTANCE_HEADER, FRAME_CHANNEL_PROTOCOL } from "../peers/frameChannel";
 import type { AgentIdentityCheck } from "./apps";
-import { limitUnauthenticatedConnections } from "./strangers";
+import { limitUnauthenticatedConnections } from "./connectionLimits";
 
 export interface HttpListener {
   readonly port: number;

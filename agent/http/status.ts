@@ -25,7 +25,7 @@ export interface MemberStatusInput {
   readonly mysqldBytes?: number;
   readonly bundle?: MemberStatus["bundle"];
   readonly unpublished?: string;
-  /** Digest of the certificates in use between agents (api/plan/inForce.ts). */
+  /** Digest of the certificates in use between agents (api/plan/activeCertificate.ts). */
   readonly certificates: string;
 }
 

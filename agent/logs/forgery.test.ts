@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { silentLog } from "../log";
-import type { QueryLogLine } from "./describe";
+import type { QueryLogLine } from "./logLine";
 import { QueryLogWatcher } from "./watch";
 
 let directory: string;

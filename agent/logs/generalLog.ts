@@ -2,7 +2,7 @@
  * Parses MySQL's general log. An entry has a time, a connection id, a command and one or more lines of text.
  */
 import { LogHeaderDetector, MAX_LOG_ENTRY_LENGTH, type QueryLogEntry, type QueryLogParser } from "./entry";
-import { SqlQuoteState } from "./openText";
+import { SqlQuoteState } from "./sqlQuoteState";
 
 const ENTRY = /^(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))\t *(\d+) ([A-Z][A-Za-z ]*)\t(.*)$/s;
 

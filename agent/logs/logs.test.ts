@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { shouldAuditEntry } from "./audit";
-import { buildQueryLogLine } from "./describe";
+import { buildQueryLogLine } from "./logLine";
 import type { QueryLogEntry, QueryLogParser } from "./entry";
 import { GeneralLogParser } from "./generalLog";
 import { SlowLogParser } from "./slowLog";

@@ -3,7 +3,7 @@
  * and the statement. The statement's own text may imitate all of these.
  */
 import { LogHeaderDetector, MAX_LOG_ENTRY_LENGTH, type QueryLogEntry, type QueryLogParser } from "./entry";
-import { SqlQuoteState } from "./openText";
+import { SqlQuoteState } from "./sqlQuoteState";
 
 const TIME = /^# Time: (\S+)$/;
 const USER_HOST = /^# User@Host: .*\[(.*)\] @ (\S*) \[(\S*)\] {2}Id: *(\d+)$/;

@@ -4,9 +4,9 @@
  * once they have been read.
  */
 import { readFile } from "node:fs/promises";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { LogOutputSettings } from "../../api/wire/intent";
-import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import { replaceFileAtomically } from "../../lib/replaceFile";
 import { countSchema, objectSchema, mapSchema, parseWireMessageJson } from "../../api/wire/schema";
 import { formatCount } from "../../lib/formatCount";
 import type { AgentLogger } from "../log";
@@ -20,12 +20,12 @@ import {
   type QueryLogKind,
   type QueryLogFile,
 } from "./files";
-import { QueryLogFollower } from "./followed";
+import { QueryLogFollower } from "./follower";
 import { GeneralLogParser } from "./generalLog";
 import { GeneralLogSessionTracker } from "./sessions";
 import { SlowLogParser } from "./slowLog";
 import { FileTailer, type FileReadPosition } from "./tail";
-import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependencies } from "./tell";
+import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependencies } from "./filter";
 
 export interface QueryLogLimits {
   /** How often new entries are read. */

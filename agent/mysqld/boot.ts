@@ -1,12 +1,12 @@
 /** Starts mysqld on a volume, initialising the data directory if necessary. Clients cannot log in yet. */
 import { mkdir, readdir, readFile, rename, rm, unlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { getErrorMessage } from "../../api/kinds/errorText";
-import { fsyncPath } from "../../api/wire/syncPath";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { fsyncPath } from "../../lib/fsyncPath";
 import { selectDataDirectoryOptions, buildMysqldInitialiseArgs } from "./config";
 import type { AccountSecrets } from "./options";
 import { listChangedMysqlOptions, readLastGoodConfig } from "./lastGoodOptions";
-import { KeyringUnavailableError } from "../../keyring/sealed";
+import { KeyringUnavailableError } from "../../lib/keyring/sealed";
 import type { MysqldServer } from "./server";
 import { buildFirstBootSql } from "./sql";
 import { MysqldExitedEarlyError, startMysqldAndLogIn, buildMysqldExitError } from "./serve";

@@ -5,8 +5,8 @@
  */
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { digestActiveCertificate } from "../../api/plan/inForce";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { digestActiveCertificate } from "../../api/plan/activeCertificate";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { fingerprintCertificates, readCertificates } from "../peers/certificates";
 import { syncSecretToMysqld } from "./secretSync";
 import type { MysqldServer } from "./server";

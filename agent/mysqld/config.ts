@@ -3,13 +3,13 @@
  * option wins, so Porpoise's come last.
  *
  * Each of Porpoise's options protects an invariant or avoids a MySQL pitfall, and users cannot change them
- * (api/mysql/reserved.ts).
+ * (api/mysql/reservedOptions.ts).
  */
 import { dirname, join } from "node:path";
 import { toBareOptionName } from "../../api/mysql/options";
-import { DISABLED_STORAGE_ENGINES, DEFAULT_SQL_MODE } from "../../api/mysql/ownData";
+import { DISABLED_STORAGE_ENGINES, DEFAULT_SQL_MODE } from "../../api/mysql/initialData";
 import { parseMysqlSize } from "../../api/kinds/quantity";
-import { buildReplicationPortOptions, buildTlsFileOptions } from "./entrance";
+import { buildReplicationPortOptions, buildTlsFileOptions } from "./replicationPort";
 import { filterUserMyCnf } from "./filterUserConfig";
 import { computeConnectionLimits } from "./ownConnections";
 import type { ManagedMysqldOptions, MysqlPaths } from "./options";
@@ -43,7 +43,7 @@ export const selectDynamicOptionDefaults = (userConfig: string): Readonly<Record
 
 /**
  * Options for a replica's receiver and applier. The `follow` action also sets them at run time, because a
- * mysqld started by 0.1.0 may have other values (api/mysql/reserved.ts).
+ * mysqld started by 0.1.0 may have other values (api/mysql/reservedOptions.ts).
  */
 export const APPLIER_OPTIONS: Readonly<Record<string, string>> = {
   replica_net_timeout: "4",

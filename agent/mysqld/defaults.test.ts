@@ -4,7 +4,7 @@ import { SAMPLE_MYSQL_CONFIG_INPUT } from "../../test/samples/config";
 import { summariseStartFailure } from "../../api/wire/startFailure";
 import { renderMyCnf, enforceMinimumThreadStack, extractUserConfig } from "./config";
 import { SET_SESSION_OPTIONS_SQL } from "./connect";
-import { describeConnectionExhaustion, buildConnectionExhaustionQuery } from "./connectionsUsedUp";
+import { describeConnectionExhaustion, buildConnectionExhaustionQuery } from "./connectionExhaustion";
 import { buildPolicyExemptionSql, buildNonExemptAccountsQuery } from "./accountPolicies";
 import { computeConnectionLimits } from "./ownConnections";
 import { buildKillProcedures } from "../systemAccounts/killProcedures";

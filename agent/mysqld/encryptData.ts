@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { escapeId } from "mysql2";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { SET_SESSION_OPTIONS_SQL } from "./connect";
 import { redactMysqlError, type MysqldServer } from "./server";
 import { isStatementRejected, type MysqlSession } from "./session";

@@ -5,8 +5,8 @@
  * would fail, one-time events would be dropped, and that drop would precede the barrier as the term's first
  * transaction.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
-import { CREATE_EVENT_TABLE } from "../../api/mysql/ownData";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { CREATE_EVENT_TABLE } from "../../api/mysql/initialData";
 import { computeBackoffMs } from "../../lib/backoff";
 import { sleep } from "../sleep";
 import {

@@ -2,7 +2,7 @@
  * Runs EXPLAIN on an untrusted statement. MySQL may call functions while planning, so it runs with the
  * application's privileges, with multiple statements disabled, and in a transaction that is never committed.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { withTimeout } from "../timeout";
 import { connectToMysqld } from "./connect";
 import type { ManagedMysqldOptions } from "./options";

@@ -3,7 +3,7 @@
  * bypasses admission, and must not allow anyone to run code in mysqld or to disable its authentication. Pure.
  */
 import { canonicaliseOptionName } from "../../api/mysql/options";
-import { isReservedOption } from "../../api/mysql/reserved";
+import { isReservedOption } from "../../api/mysql/reservedOptions";
 
 /** The controller requests the administrative interface with this reserved option (replicationPort.ts). */
 const CONTROLLER_OPTIONS = ["admin_port"];

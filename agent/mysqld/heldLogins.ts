@@ -7,7 +7,7 @@
  * then disconnects the client unless the agent has cleared the setting. A dead or stalled agent therefore
  * admits no one.
  */
-import { createSerialQueue } from "../oneAtATime";
+import { createSerialQueue } from "../serialQueue";
 import type { MysqlSession } from "./session";
 import { buildFailIfSql } from "./sql";
 

@@ -3,9 +3,9 @@
  * disconnected, even root. A value that can never work is therefore not set, and later failures are reported
  * with the affected accounts.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "./session";
-import type { DynamicOptionValues } from "./takenBack";
+import type { DynamicOptionValues } from "./resetOptions";
 
 const QUERY_TIMEOUT_MS = 5_000;
 /**

@@ -6,7 +6,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { toBareOptionName } from "../../api/mysql/options";
-import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import { replaceFileAtomically } from "../../lib/replaceFile";
 import { extractUserConfig } from "./config";
 
 const getFilePath = (datadir: string): string => `${datadir}.cnf`;

@@ -2,11 +2,11 @@
  * The configuration and dependencies for managing one mysqld. Nothing is read from the environment, because
  * tests run several instances in one process.
  */
-import { SHARED_POLL_INTERVAL_MS } from "../glance";
+import { SHARED_POLL_INTERVAL_MS } from "../pollTimer";
 import type { GtidText } from "../../api/mysql/gtid";
 import type { MemberId } from "../topology/member";
 import type { HostBootRecord } from "../store/record";
-import type { MemberEncryptionConfig } from "../../keyring/keeper";
+import type { MemberEncryptionConfig } from "../../lib/keyring/manager";
 
 export interface MysqlCredentials {
   readonly username: string;

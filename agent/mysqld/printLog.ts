@@ -3,7 +3,7 @@
  * `mysqlbinlog` has no keyring, and it cannot fetch discarded binary logs through a server.
  */
 import { pipeline } from "node:stream/promises";
-import { KeyringManager } from "../../keyring/keeper";
+import { KeyringManager } from "../../lib/keyring/manager";
 import { streamDecryptedLog } from "../binlog/copyRanges";
 import { buildEncryptionOptions, type AgentEnv } from "../env";
 

@@ -6,7 +6,7 @@
  * So a mysqld that may have written such blocks starts with checksums disabled, and they are enabled at run
  * time.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { saveLastGoodConfig, saveStartupConfigAsLastGood, readStartupUserConfig } from "./lastGoodOptions";
 import type { MysqldServer } from "./server";
 import { sleep } from "../sleep";

@@ -4,7 +4,7 @@
  */
 import { escape } from "mysql2";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
-import { IS_REMOTE_ROOT_SQL } from "../../api/mysql/ownData";
+import { IS_REMOTE_ROOT_SQL } from "../../api/mysql/initialData";
 import { formatAccountList } from "./accountPolicies";
 import type { AccountSecrets } from "./options";
 import { findReservedNamesInSecrets, omitSecretsWithReservedNames } from "./secretNames";

@@ -3,7 +3,7 @@
  * updates these files in place. They are polled because inotify misses the symlink swap on some file systems,
  * and because polling also finds changes made while the agent or mysqld was down.
  */
-import { createValueReconciler } from "../reconciler";
+import { createValueReconciler } from "../valueReconciler";
 
 /** The longest delay between retries of content that mysqld rejects, which an administrator has to fix. */
 const MAX_RETRY_DELAY_MS = 60_000;

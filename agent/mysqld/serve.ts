@@ -3,7 +3,7 @@
  */
 import { unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { sleep } from "../sleep";
 import { summariseStartFailure } from "../../api/wire/startFailure";
 import { SYSTEM_TIME_ZONE_FLAG, DISABLE_NATIVE_AIO_FLAG } from "./config";
@@ -12,7 +12,7 @@ import { readLastGoodConfig } from "./lastGoodOptions";
 import { buildRedoChecksumArgs } from "./redoChecksums";
 import type { MysqldServer } from "./server";
 import { ER_ACCESS_DENIED, getMysqlErrorNumber } from "./session";
-import { buildReplicationPortGrantSql, hasDedicatedReplicationPort } from "./entrance";
+import { buildReplicationPortGrantSql, hasDedicatedReplicationPort } from "./replicationPort";
 import {
   buildAddPasswordSql,
   listAgentAccounts,

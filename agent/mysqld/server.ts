@@ -6,15 +6,15 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { MemberId } from "../topology/member";
 import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
-import { AuditExcludedLogins } from "./borrowed";
+import { AuditExcludedLogins } from "./auditExclusions";
 import { renderMyCnf, getMysqldTmpdir } from "./config";
 import { filterUserMyCnf } from "./filterUserConfig";
 import type { TablespaceEncryption } from "../../api/wire/memberStatus";
 import { SwitchoverLoginHold } from "./heldLogins";
 import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./ownConnections";
 import { MysqlConnectionKiller } from "./kills";
-import { KeyringManager } from "../../keyring/keeper";
-import { buildEncryptionOptions } from "../../keyring/options";
+import { KeyringManager } from "../../lib/keyring/manager";
+import { buildEncryptionOptions } from "../../lib/keyring/options";
 import {
   DEFAULT_MYSQLD_LIMITS,
   type MysqldLimits,
@@ -23,7 +23,7 @@ import {
 } from "./options";
 import type { ReservedNameInSecret } from "./secretNames";
 import type { DemotionNotice, SourceClusterIntent, WriterHistoryRow } from "../../api/wire/site";
-import { queryReplicationPort } from "./entrance";
+import { queryReplicationPort } from "./replicationPort";
 import { MysqlSession, type SqlRow } from "./session";
 import { parseProcesslistRow, type ProcesslistRow } from "./processlist";
 import { getReplicationAccount } from "./sql";

@@ -7,7 +7,7 @@
 import type { Connection } from "mysql2/promise";
 import { connectToMysqld } from "./connect";
 import type { MysqlCredentials } from "./options";
-import { PendingQueries } from "./waiters";
+import { PendingQueries } from "./pendingQueries";
 
 export type SqlRow = Readonly<Record<string, unknown>>;
 

@@ -6,8 +6,8 @@
  */
 import { readdir, readFile, readlink, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { getErrorMessage } from "../../api/kinds/errorText";
-import { pollOnSharedTimer } from "../glance";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { pollOnSharedTimer } from "../pollTimer";
 import { sleep } from "../sleep";
 import { readFreeDiskBytes } from "../store/diskFull";
 import { getMysqldTmpdir } from "./config";

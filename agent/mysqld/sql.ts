@@ -6,8 +6,8 @@ import {
   CREATE_INTERNAL_TABLES,
   ROOT_DYNAMIC_PRIVILEGES,
   ROOT_PRIVILEGES,
-} from "../../api/mysql/ownData";
-import { isReservedOption } from "../../api/mysql/reserved";
+} from "../../api/mysql/initialData";
+import { isReservedOption } from "../../api/mysql/reservedOptions";
 import {
   AGENT_ACCOUNT_POLICIES,
   SECRET_ACCOUNT_POLICIES,
@@ -16,7 +16,7 @@ import {
 import type { MysqlCredentials, AccountSecrets } from "./options";
 import { hashMysqlPassword } from "../../api/mysql/passwordHash";
 import type { SavedEventState, ScheduledEvent } from "./scheduledEvents";
-import type { DynamicOptionValues } from "./takenBack";
+import type { DynamicOptionValues } from "./resetOptions";
 import { APPLIER_OPTIONS, SEMI_SYNC_TIMEOUT } from "./config";
 
 /** This account can reach every member over TLS and bypasses `offline_mode` (protocol.md, Promotion). */

@@ -8,7 +8,7 @@
  */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { sleep } from "../sleep";
 import type { MysqldServer } from "./server";
 import { FULL_DURABILITY_SQL } from "./sql";

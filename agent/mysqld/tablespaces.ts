@@ -1,5 +1,5 @@
 /** Observes which tablespaces of an encrypted member are stored in plain text. */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { TablespaceEncryption } from "../../api/wire/memberStatus";
 import type { MysqldServer } from "./server";
 import type { MysqlSession } from "./session";

@@ -1,8 +1,12 @@
 /** The startup step that gives restored data the accounts and passwords of this cluster. */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { compareAccountDigests, buildAccountDigestsQuery } from "./accountDigests";
 import { isMysqlTablespaceUnencrypted } from "./encryptData";
-import { deletePreservedAccounts, loadPreservedAccountsSql, getPreservedAccountsPath } from "./keptAccounts";
+import {
+  deletePreservedAccounts,
+  loadPreservedAccountsSql,
+  getPreservedAccountsPath,
+} from "./preservedAccounts";
 import {
   buildResetRestoredAccountsSql,
   SOURCE_CLUSTER_ACCOUNTS_QUERY,

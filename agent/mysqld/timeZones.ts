@@ -1,6 +1,6 @@
 /** Applies `default_time_zone` to a server whose time zone tables may be empty. */
 import { escape } from "mysql2";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { SELECT_ANY_TIME_ZONE, buildTimeZoneStatements } from "../../api/mysql/timeZones";
 import { getMysqlErrorNumber, type MysqlSession } from "./session";
 

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import * as path from "node:path";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { AgentLogger } from "../log";
 
 export interface AgentCertificates {

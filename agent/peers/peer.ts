@@ -4,9 +4,9 @@
  * not wait behind a lost packet.
  */
 import type { Socket } from "node:net";
-import { getErrorMessage } from "../../api/kinds/errorText";
-import type { HttpsResponse } from "../../api/wire/exchange";
-import type { HttpsClient, HttpsRequestOptions } from "../https";
+import { getErrorMessage } from "../../lib/errorMessage";
+import type { HttpsResponse } from "../../lib/httpRequest";
+import type { HttpsClient, HttpsRequestOptions } from "../httpsClient";
 import type { AgentLogger } from "../log";
 import { withTimeout } from "../timeout";
 import type { PeerMessageSender, PeerMessageRejection } from "../topology/topology";
@@ -15,7 +15,12 @@ import type { CertificateSource } from "./certificates";
 import { createPeerClient } from "./client";
 import { serialisePeerFrame, type PeerFrame } from "./frames";
 import { createSendQueue, type QueuedMessage } from "./sendQueue";
-import { serveFrameChannel, FrameChannel, CALLER_INSTANCE_HEADER, FRAME_CHANNEL_PROTOCOL } from "./wire";
+import {
+  serveFrameChannel,
+  FrameChannel,
+  CALLER_INSTANCE_HEADER,
+  FRAME_CHANNEL_PROTOCOL,
+} from "./frameChannel";
 
 export interface PeerConnectionOptions {
   /** This agent's instance name. Messages to it are dropped. */

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
-import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../../testkit/certificates";
+import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../../test/kit/certificates";
 import { createAgentApiApp, type AgentApi } from "../http/apps";
 import { createAgentIdentityCheck, listenWithMutualTls, type HttpListener } from "../http/servers";
 import { silentLog } from "../log";

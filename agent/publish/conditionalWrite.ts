@@ -3,7 +3,7 @@
  * it. A writer that finds a higher term gives up, and each write is conditional on the version that was read.
  * A deposed leader, or a peer writing on its behalf, can therefore never reclaim the Service.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { PublishEndpointsRequest, PublishedEndpoint } from "../../api/wire/publish";
 
 export type PublishedServiceName = PublishEndpointsRequest["service"];

@@ -5,9 +5,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { createTestCa, type TestCertificateAuthority } from "../../testkit/certificates";
+import { createTestCa, type TestCertificateAuthority } from "../../test/kit/certificates";
 import type { EndpointPublishTarget } from "./target";
-import { createKubePublishTarget } from "./kube";
+import { createKubePublishTarget } from "./kubeTarget";
 
 let directory: string;
 let server: https.Server;

@@ -6,9 +6,9 @@ import { MYSQL_PORT } from "../../api/wire/agent";
 import type { PublishEndpointsRequest, PublishedEndpoint } from "../../api/wire/publish";
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
-import { describeNameConflict } from "../../api/kinds/foreign";
+import { describeNameConflict } from "../../api/kinds/nameConflict";
 import type { PublishedServiceName, StoredEndpointSlice } from "./conditionalWrite";
-import { parseSliceKey } from "./secondFamily";
+import { parseSliceKey } from "./dualStack";
 
 const MANAGED_BY = "endpointslice.kubernetes.io/managed-by";
 /**

@@ -1,10 +1,10 @@
 /** Records a member's Kubernetes events in the background. */
 import { randomBytes } from "node:crypto";
 import { computeBackoffMs } from "../../lib/backoff";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { AgentLogger } from "../log";
 import { sleep } from "../sleep";
-import type { KubernetesEventText } from "../topology/surroundings";
+import type { KubernetesEventText } from "../topology/dependencies";
 import type { EndpointPublishTarget } from "./target";
 
 const MAX_ATTEMPTS = 8;

@@ -5,7 +5,7 @@ import type { PublishEndpointsRequest } from "../../api/wire/publish";
 import { sampleLeaderState } from "../../test/samples/raft";
 import { createFakeRaftTopology } from "../../test/samples/topology";
 import type { AgentLogger } from "../log";
-import type { KubernetesEventText } from "../topology/surroundings";
+import type { KubernetesEventText } from "../topology/dependencies";
 import type { EndpointPublishTarget } from "./target";
 import type { StoredEndpointSlice } from "./conditionalWrite";
 import { createEndpointPublisher } from "./publisher";

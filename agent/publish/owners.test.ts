@@ -8,7 +8,7 @@ import type { PublishEndpointsRequest } from "../../api/wire/publish";
 import { startFakeApiServer, type FakeApiServer } from "../../test/samples/apiServer";
 import type { EndpointPublishTarget } from "./target";
 import { ConditionalSliceWriter } from "./conditionalWrite";
-import { createKubePublishTarget } from "./kube";
+import { createKubePublishTarget } from "./kubeTarget";
 
 const endpoints = [{ instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" }];
 const request = (term: number): PublishEndpointsRequest => ({

@@ -18,7 +18,7 @@ import {
   readEndpointSliceFile,
   type EndpointPublisher,
 } from ".";
-import { createValueReconciler } from "../reconciler";
+import { createValueReconciler } from "../valueReconciler";
 import { buildEndpointSlice } from "./endpointSlice";
 
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1", node: "node-a" };

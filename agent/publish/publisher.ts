@@ -6,15 +6,15 @@
  * that publishing during the promotion takes one conditional PUT on an open connection.
  */
 import { computeBackoffMs } from "../../lib/backoff";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberRole } from "../../api/wire/memberStatus";
 import type { PublishEndpointsRequest, PublishedEndpoint } from "../../api/wire/publish";
-import { createValueReconciler, type ValueReconciler } from "../reconciler";
+import { createValueReconciler, type ValueReconciler } from "../valueReconciler";
 import { type AgentLogger } from "../log";
 import { sleep } from "../sleep";
 import type { LeadershipEpoch, MemberSummary } from "../topology/member";
-import type { KubernetesEventText, TopologyPublisher } from "../topology/surroundings";
+import type { KubernetesEventText, TopologyPublisher } from "../topology/dependencies";
 import type { ReplicationTopology } from "../topology/topology";
 import type { EndpointPublishTarget } from "./target";
 import {
@@ -25,8 +25,8 @@ import {
   type PublishedServiceName,
 } from "./conditionalWrite";
 import { recordEventWithRetries } from "./events";
-import { selectPoolEndpoints, selectPrimaryEndpoints, selectReplicaEndpoints } from "./replicas";
-import { toSecondFamilySliceKey, DualStackAddressCache, parseSliceKey } from "./secondFamily";
+import { selectPoolEndpoints, selectPrimaryEndpoints, selectReplicaEndpoints } from "./selectEndpoints";
+import { toSecondFamilySliceKey, DualStackAddressCache, parseSliceKey } from "./dualStack";
 import { writeSliceWithPeerFallback } from "./writeWithPeers";
 
 export interface EndpointPublisherOptions {

@@ -6,10 +6,10 @@ import { createHash } from "node:crypto";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { PublishedEndpoint } from "../../api/wire/publish";
 import { ROUTE_LONG_POLL_MS, type AgentRoute } from "../../api/wire/route";
-import type { TopologyPublisher } from "../topology/surroundings";
+import type { TopologyPublisher } from "../topology/dependencies";
 import type { ReplicationTopology } from "../topology/topology";
-import type { ProxyPauseTracker } from "./holders";
-import { selectReplicaEndpoints } from "./replicas";
+import type { ProxyPauseTracker } from "./pauseProxies";
+import { selectReplicaEndpoints } from "./selectEndpoints";
 
 export interface ProxyRouteNotifierOptions {
   readonly self: PublishedEndpoint;

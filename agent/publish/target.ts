@@ -1,7 +1,7 @@
 /** Where a member publishes: Kubernetes, or a directory in process tests. */
 import type { MemberRole } from "../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../api/wire/publish";
-import type { KubernetesEventText } from "../topology/surroundings";
+import type { KubernetesEventText } from "../topology/dependencies";
 import type { EndpointSliceStore } from "./conditionalWrite";
 
 export interface EndpointPublishTarget {

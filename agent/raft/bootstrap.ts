@@ -7,7 +7,7 @@
 import { getInstanceName } from "../../api/kinds/names";
 import { computeRequiredAcks } from "./eligibleMembers";
 import { reconcileFollowerMysqld } from "./recovery";
-import { isClusterSuperseded, joinReplacementCluster } from "./majorityLost";
+import { isClusterSuperseded, joinReplacementCluster } from "./quorumLoss";
 import { onClusterStopping } from "./transfer";
 import { computeRemovedVoters } from "./stopAcknowledging";
 import { isNewerConfig, findLastBarrierTerm } from "./logComparison";

@@ -15,7 +15,7 @@ import {
   startMysqldAction,
 } from "./state";
 import { computeElectionDeadline } from "./term";
-import { closeSwitchoverTargetIfDue, enterHeartbeatTerm } from "./turnAhead";
+import { closeSwitchoverTargetIfDue, enterHeartbeatTerm } from "./prepareSwitchover";
 import type {
   RaftAction,
   DurableRaftState,

@@ -4,7 +4,7 @@ export { listDataVoters, createDurableRaftState, createInitialRaftState, isVoter
 export { SAVE_POLL_MS, stepWhileSaving } from "./keepAlive";
 export { computeElectionTuning } from "./timing";
 export { MAX_SWITCHOVER_LAG_MS, findSwitchoverBlocker } from "./transfer";
-export { findQuorumRecoveryBlocker } from "./majorityLost";
+export { findQuorumRecoveryBlocker } from "./quorumLoss";
 export { isMysqldStartDeferred } from "./startWithTail";
 export { getKnownLeader } from "./term";
 export { describeConfigChangeWait, describeMembershipWait } from "./waitReasons";

@@ -31,7 +31,7 @@ import { withdrawCandidacy } from "./term";
 import { computeActionRetryDelayMs } from "./timing";
 import { sendPendingTimeoutNow, exitIfShutdownReady } from "./transfer";
 import { NO_UNACKNOWLEDGED_TAIL, computeLeaderWaitDeadline, startMysqldWithTail } from "./startWithTail";
-import { getEarlyRepointTarget } from "./turnAhead";
+import { getEarlyRepointTarget } from "./prepareSwitchover";
 import { shouldAcknowledgeCommits } from "./zones";
 import type {
   RaftEvent,

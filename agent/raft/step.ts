@@ -45,7 +45,7 @@ import {
   detectLocalWrites,
   reconcileFollowerMysqld,
 } from "./recovery";
-import { onQuorumRecoveryConfirmed } from "./majorityLost";
+import { onQuorumRecoveryConfirmed } from "./quorumLoss";
 import { buildMarkerGtid } from "./logComparison";
 import {
   chainSteps,
@@ -69,7 +69,7 @@ import {
 } from "./transfer";
 import { onLeaderWaitTimeout, onQuorumRecoveryPlanned } from "./startWithTail";
 import { onKeepAlive, onKeepAliveReply } from "./keepAlive";
-import { markSwitchoverTargetReady, onSwitchoverTargetClosed } from "./turnAhead";
+import { markSwitchoverTargetReady, onSwitchoverTargetClosed } from "./prepareSwitchover";
 import {
   replyToPendingPreVotes,
   continuePendingVote,

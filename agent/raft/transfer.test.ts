@@ -27,7 +27,7 @@ import { SWITCHOVER_CATCH_UP_TIMEOUT_MS, MAX_SWITCHOVER_LAG_MS } from "./transfe
 
 const transfer = (to?: string): RaftEvent => ({ type: "transfer", to, reason: "asked for" });
 
-/** A leader that skips switchover preparation. test/sim/scenarios.handOver.ts covers the preparation. */
+/** A leader that skips switchover preparation. test/sim/scenarios.switchover.ts covers the preparation. */
 const leader: typeof ordinaryLeader = (role, change) => ordinaryLeader({ acks: undefined, ...role }, change);
 
 describe("a switchover", () => {

@@ -30,7 +30,7 @@ import {
   SWITCHOVER_PREPARATION_TIMEOUT_MS,
   planSwitchoverPreparation,
   cancelSwitchoverPreparation,
-} from "./turnAhead";
+} from "./prepareSwitchover";
 import { isWaitingForOtherZone } from "./zones";
 import type {
   LeadershipTransferCause,

@@ -8,7 +8,7 @@ import { isMemberResponsive } from "../raft/eligibleMembers";
 import { isAsyncCluster } from "../raft/lossy";
 import { listOtherVoters } from "../raft/state";
 import type { MemberId, RaftState } from "../raft/types";
-import { adjustCommitThrottle, type CommitThrottle } from "./pace";
+import { adjustCommitThrottle, type CommitThrottle } from "./commitThrottle";
 
 /** Half of the lag at which a rejoining member becomes ready. */
 const THROTTLE_ABOVE_LAG_MS = 500;

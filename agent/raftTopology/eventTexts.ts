@@ -2,7 +2,7 @@
 import { EVENT_TYPE_BY_REASON } from "../../api/kinds/events";
 import { getInstanceName } from "../../api/kinds/names";
 import type { RaftAnnouncement } from "../raft/types";
-import type { KubernetesEventText } from "../topology/surroundings";
+import type { KubernetesEventText } from "../topology/dependencies";
 
 /** A long GTID set would not fit in an event's 1,024 characters. The log has the full set. */
 const MAX_GTIDS_LENGTH = 400;

@@ -13,7 +13,7 @@ import {
 import type { RaftState } from "../raft/types";
 import { buildMembershipChangeStatus, buildPeerStatuses } from "./peerStatus";
 import { buildRaftStatusReport } from "./report";
-import { selectRaftSwitchoverTarget } from "./successor";
+import { selectRaftSwitchoverTarget } from "./switchoverTarget";
 
 const withB = (more: Parameters<typeof samplePeerState>[1]): RaftState =>
   sampleLeaderState({ peers: { [MEMBER_B]: samplePeerState(MEMBER_B, more) } });

@@ -21,7 +21,7 @@ import { createRaftRunner, type RaftRunner } from "../runner";
 import type { AgentStateStore } from "../store/store";
 import type { MemberHistory } from "../topology/history";
 import type { MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "../topology/member";
-import type { TopologyPublisher, TopologyMetricsRecorder } from "../topology/surroundings";
+import type { TopologyPublisher, TopologyMetricsRecorder } from "../topology/dependencies";
 import type {
   PeerMessageSender,
   DataSwapReadiness,
@@ -31,17 +31,17 @@ import type {
   ReplicationTopology,
 } from "../topology/topology";
 import { updateCatchUpThrottle, NO_CATCH_UP_THROTTLE } from "./catchUp";
-import { getDataSwapReadiness } from "./closure";
+import { getDataSwapReadiness } from "./swapReadiness";
 import { NodeDrainDelay, type DrainDelayDependencies } from "./drainDelay";
 import { buildAnnouncementEvent } from "./eventTexts";
 import { createPrimaryGate } from "./gate";
 import { summariseRaftMember } from "./member";
 import { getMessageCoalescingKey, parseRaftMessage } from "./messages";
 import { listRaftReaders } from "./readers";
-import { buildSurvivorState } from "./remains";
+import { buildSurvivorState } from "./survivorState";
 import { buildRaftStatusReport } from "./report";
 import { isRaftMemberReady, isServingAsPrimary, type ServingStateInput } from "./serving";
-import { selectRaftSwitchoverTarget } from "./successor";
+import { selectRaftSwitchoverTarget } from "./switchoverTarget";
 import { createRaftMetricsObserver } from "./traffic";
 
 export interface RaftTopologyOptions {

@@ -1,7 +1,7 @@
 /** Records Raft messages and mysqld actions in the metrics. */
 import type { RaftEvent, MysqldActionEvent, MysqldActionName } from "../raft/types";
 import type { RaftRunnerObserver } from "../runner";
-import type { TopologyMetricsRecorder } from "../topology/surroundings";
+import type { TopologyMetricsRecorder } from "../topology/dependencies";
 
 const ACTION_BY_RESULT: Readonly<
   Partial<Record<Exclude<MysqldActionEvent["type"], "failed">, MysqldActionName>>

@@ -3,12 +3,12 @@ import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { SourceClusterIntent, WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import type { DesiredAccounts } from "../../api/wire/users";
 import type { ExplainResult } from "../mysqld/explain";
-import type { UpgradeChecker } from "../mysqld/gone";
+import type { UpgradeChecker } from "../mysqld/upgradeCheck";
 import type { SqlRow } from "../mysqld/session";
-import type { AuthCacheWarmerPort } from "../users/logins/keeper";
+import type { AuthCacheWarmerPort } from "../users/logins/authCacheWarmer";
 import type { MysqldActionPort } from "./port";
-import type { PodLogSettings } from "../supervisor/printed";
-import type { ReplicationLinkSession } from "../site/askLink";
+import type { PodLogSettings } from "../supervisor/logFormat";
+import type { ReplicationLinkSession } from "../site/linkClient";
 
 /** Sets the options that MySQL accepts without a restart. */
 export interface DynamicOptionsControl {

@@ -1,6 +1,6 @@
 /** Manages a real mysqld for the Raft topology. agent/memberMysqld.ts calls `createRaftMysqld`. */
 import { readFile } from "node:fs/promises";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { openFenceSessions } from "../mysqld/boot";
 import { hasForeignGrantTables } from "../mysqld/foreignTables";
 import { saveLastGoodConfigIfMissing } from "../mysqld/lastGoodOptions";
@@ -18,15 +18,15 @@ import { createDumpThreadPort } from "./acknowledgers/dumpThreads";
 import { ExternalSemiSyncGuard } from "./acknowledgers/guard";
 import type { ReplicationDelayControl, MemberMysqld } from "./control";
 import { setReplicationDelay } from "./delay";
-import { prefetchPromotionChecks, warmUpPromotionQueries } from "./verbs/arm";
-import { ManagedMysqld } from "./keptMysqld";
+import { prefetchPromotionChecks, warmUpPromotionQueries } from "./actions/arm";
+import { ManagedMysqld } from "./managedMysqld";
 import { waitUntilWritersAreRerouted } from "./lateWriters";
 import { CLIENT_HEAD_START_MS, PrimaryHealthMonitor } from "./monitor";
 import { ReplicationObserver } from "./observer";
 import type { MysqldActionPort } from "./port";
 import { MysqldActionRunner } from "./runner";
-import { DISABLE_OFFLINE_MODE_SQL } from "./verbs/follow";
-import { stopReplicationThreads } from "./verbs/stopReplica";
+import { DISABLE_OFFLINE_MODE_SQL } from "./actions/follow";
+import { stopReplicationThreads } from "./actions/stopReplica";
 
 export type { ManagedMysqldOptions, AccountSecrets } from "../mysqld/options";
 export { createCachedSecretsReader } from "../mysqld/secrets";

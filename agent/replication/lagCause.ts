@@ -3,7 +3,7 @@
  * without a key that the applier has to scan. The queries run only while the replica lags, and need the
  * Performance Schema.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { MysqldServer } from "../mysqld/server";
 import type { SqlRow } from "../mysqld/session";
 

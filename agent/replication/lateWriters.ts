@@ -3,7 +3,7 @@ import type { MysqldServer } from "../mysqld/server";
 import { sleep } from "../sleep";
 
 /**
- * A node's proxy that is not overloaded applies a Service change within this time (agent/publish/kube.ts).
+ * A node's proxy that is not overloaded applies a Service change within this time (agent/publish/kubeTarget.ts).
  */
 const QUIET_MS = 1_500;
 const POLL_MS = 250;

@@ -5,7 +5,7 @@
  */
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { RaftEvent, RaftTerm } from "../raft/types";
 import { readFreeDiskBytes, probeDiskWrite } from "../store/diskFull";
 import type { ExternalSemiSyncGuard } from "./acknowledgers/guard";

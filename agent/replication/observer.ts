@@ -3,10 +3,10 @@
  * on it.
  */
 import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
-import { pollOnSharedTimer } from "../glance";
+import { pollOnSharedTimer } from "../pollTimer";
 import type { RaftEvent, RaftTerm } from "../raft/types";
 import { NO_APPLIER_RESTARTS, planApplierRestart, type ApplierRestartState } from "./applierRestart";
-import { MysqldUsageSampler } from "./counts";
+import { MysqldUsageSampler } from "./usageSampler";
 import { updateReplicationLag, UNKNOWN_REPLICATION_LAG, type ReplicationLagObservation } from "./lag";
 import { LagCauseDetector } from "./lagCause";
 import { LOGINS_HELD_SQL_CONDITION } from "../mysqld/heldLogins";

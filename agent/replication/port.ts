@@ -5,7 +5,7 @@
 import type { GtidText } from "../../api/mysql/gtid";
 import type { RaftEvent, RaftTerm, MysqldAction } from "../raft/types";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import type { LongTransactionSummary } from "../mysqld/unfinished";
+import type { LongTransactionSummary } from "../mysqld/longTransactions";
 
 export interface MysqldActionPort {
   /**

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { KeyringUnavailableError } from "../../keyring/sealed";
+import { KeyringUnavailableError } from "../../lib/keyring/sealed";
 import type { RaftEvent, MysqldAction } from "../raft/types";
 import type { PrimaryHealthMonitor } from "./monitor";
 import { MysqldActionRunner } from "./runner";

@@ -5,14 +5,14 @@
  * When the term advances, an action of an older term ends as `failed` and its statement is killed.
  * `startMysqld`, `rewind`, `clone` and `fence` are not bound to a term (agent/raft/types.ts, 3).
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionName } from "../raft/types";
 import { classifyMysqldStartError, DataDirectoryLostError } from "../mysqld/boot";
 import type { PrimaryHealthMonitor } from "./monitor";
 import type { MysqldServer } from "../mysqld/server";
 import type { MysqlSession } from "../mysqld/session";
-import { mysqldActionHandlers } from "./verbs";
-import { ActionSupersededError, type MysqldActionHandler, type MysqldActionContext } from "./verbs/context";
+import { mysqldActionHandlers } from "./actions";
+import { ActionSupersededError, type MysqldActionHandler, type MysqldActionContext } from "./actions/context";
 
 const TERM_INDEPENDENT_ACTIONS: ReadonlySet<MysqldActionName> = new Set<MysqldActionName>([
   "startMysqld",

@@ -9,7 +9,7 @@ import type { WriterHistoryRow } from "./writer";
 
 /**
  * The table is created with its first row, so that freshly initialised data is identical on all members
- * (api/mysql/ownData.ts).
+ * (api/mysql/initialData.ts).
  */
 export const CREATE_SITE_TABLE_SQL =
   "CREATE TABLE IF NOT EXISTS porpoise.site (epoch BIGINT UNSIGNED NOT NULL, writer CHAR(36) NOT NULL, former CHAR(36) NOT NULL, how VARCHAR(16) NOT NULL, gtids LONGTEXT NOT NULL, note TEXT CHARACTER SET utf8mb4 NOT NULL, at TIMESTAMP(3) NOT NULL, PRIMARY KEY (epoch, writer, former, how)) ENGINE=InnoDB CHARACTER SET ascii";

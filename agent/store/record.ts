@@ -4,7 +4,7 @@
  * An invalid file is never treated as empty. A member that forgets its vote or term could vote twice (I3,
  * I4), so the agent refuses to start and reports why.
  */
-import { buildSoleMemberState } from "../raft/majorityLost";
+import { buildSoleMemberState } from "../raft/quorumLoss";
 import { NO_UNACKNOWLEDGED_TAIL } from "../raft/startWithTail";
 import { createDurableRaftState } from "../raft/state";
 import { parseGtidSet } from "../../api/mysql/gtid";

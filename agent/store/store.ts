@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { POD_PATHS } from "../../api/wire/paths";
-import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import { replaceFileAtomically } from "../../lib/replaceFile";
 import type { DurableRaftState } from "../raft/types";
 import { retryWhileDiskFull } from "./diskFull";
 import {

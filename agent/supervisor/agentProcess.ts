@@ -15,7 +15,7 @@ import {
 } from "./bundles";
 import type { AgentCommand } from "./options";
 import { forwardOutputLines, createPodLogPrinter } from "./output";
-import type { PodLogFormatter } from "./printed";
+import type { PodLogFormatter } from "./logFormat";
 import { getCanaryBundlePath } from "./protocol";
 
 export class AgentChildProcess {

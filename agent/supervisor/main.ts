@@ -12,10 +12,10 @@
 import { dirname } from "node:path";
 import { AgentChildProcess } from "./agentProcess";
 import { installMemoryHolderLibrary } from "./holder";
-import { MysqldCrashRecorder } from "./lastWords";
-import { SupervisorSocketServer } from "./link";
+import { MysqldCrashRecorder } from "./crashReason";
+import { SupervisorSocketServer } from "./socketServer";
 import { MysqldChildProcess } from "./mysqld";
-import { PodLogFormatter } from "./printed";
+import { PodLogFormatter } from "./logFormat";
 import { createPodLogPrinter } from "./output";
 import { readSupervisorOptions, type SupervisorOptions } from "./options";
 import type { SupervisorResponse, SupervisorRequest, SupervisorState, MessageToSupervisor } from "./protocol";

@@ -6,10 +6,10 @@ import type { EventEmitter } from "node:events";
 import { rmSync } from "node:fs";
 import { setPriority } from "node:os";
 import type { Readable } from "node:stream";
-import type { MysqldCrashRecorder } from "./lastWords";
+import type { MysqldCrashRecorder } from "./crashReason";
 import { forwardOutputLines, createPodLogPrinter } from "./output";
-import type { PodLogFormatter } from "./printed";
-import { isProcessDying } from "./dying";
+import type { PodLogFormatter } from "./logFormat";
+import { isProcessDying } from "./earlyExitDetection";
 import type { SupervisorOptions } from "./options";
 import {
   MYSQLD_RESTART_EXIT_CODE,

@@ -1,6 +1,6 @@
 /** Forwards a child process's output to the pod's log, formatting each line (logFormat.ts). */
 import type { Readable } from "node:stream";
-import type { PodLogFormatter } from "./printed";
+import type { PodLogFormatter } from "./logFormat";
 
 const MAX_LINE_LENGTH = 64 * 1024;
 

@@ -5,8 +5,8 @@
  * send notices at any time. A new connection replaces the previous one, so only one agent is connected.
  * Durations are relative to their receipt, so the two processes need no common clock.
  */
-import type { MysqldCrashReport } from "./lastWords";
-import type { PodLogSettings } from "./printed";
+import type { MysqldCrashReport } from "./crashReason";
+import type { PodLogSettings } from "./logFormat";
 
 export interface StartMysqldRequest {
   readonly do: "start";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { INITIAL_AGENT_RESTART_BACKOFF, planAgentRestart } from "./backoff";
-import { isProcessDying, procStatShowsExit } from "./dying";
+import { isProcessDying, procStatShowsExit } from "./earlyExitDetection";
 import {
   selectBundleToRun,
   recordAgentExit,

@@ -3,7 +3,7 @@ import { escape } from "mysql2";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { hashMysqlPassword } from "../../api/mysql/passwordHash";
 import { AGENT_ACCOUNT_POLICIES, PROTECTED_ACCOUNT_PRIVILEGE } from "../mysqld/accountPolicies";
-import { REPLICATION_PORT_PRIVILEGE } from "../mysqld/entrance";
+import { REPLICATION_PORT_PRIVILEGE } from "../mysqld/replicationPort";
 import type { MysqlCredentials } from "../mysqld/options";
 import { buildAddPasswordSql, buildSetPasswordSql } from "../mysqld/sql";
 

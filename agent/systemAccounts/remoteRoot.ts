@@ -6,7 +6,7 @@
 import { BlockList, isIP } from "node:net";
 import { escape } from "mysql2";
 import { matchesLikePattern } from "../../api/mysql/like";
-import { IS_REMOTE_ROOT_SQL, REMOTE_ROOT_ATTRIBUTE } from "../../api/mysql/ownData";
+import { IS_REMOTE_ROOT_SQL, REMOTE_ROOT_ATTRIBUTE } from "../../api/mysql/initialData";
 import { SECRET_ACCOUNT_POLICIES } from "../mysqld/accountPolicies";
 import type { MysqlCredentials } from "../mysqld/options";
 import type { ProcesslistRow } from "../mysqld/processlist";

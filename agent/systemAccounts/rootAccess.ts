@@ -2,7 +2,7 @@
  * Applies `spec.rootAccess` (remoteRoot.ts). The leader creates or removes the account, which replicates to
  * all members. Each member then kills the remaining connections on its own mysqld.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { ProvisionedAccountOrProcedure } from "../mysqld/accountDigests";
 import type { AccountSecrets } from "../mysqld/options";
 import { parseProcesslistRow } from "../mysqld/processlist";

@@ -5,7 +5,7 @@
  * so that older clusters get it too.
  */
 import { createHash } from "node:crypto";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { deriveLinkLogin } from "../../api/mysql/linkAccount";
 import { matchesPasswordHash } from "../../api/mysql/passwordHash";
@@ -24,7 +24,7 @@ import {
   buildReplicationPortGrantSql,
   REPLICATION_PORT_PRIVILEGE,
   hasDedicatedReplicationPort,
-} from "../mysqld/entrance";
+} from "../mysqld/replicationPort";
 import { hasForeignGrantTables } from "../mysqld/foreignTables";
 import {
   DELETE_STALE_ACCOUNT_DIGESTS_SQL,
@@ -44,7 +44,7 @@ import { syncSecretToMysqld } from "../mysqld/secretSync";
 import type { MysqlCredentials, AccountSecrets } from "../mysqld/options";
 import { buildKillProcedures } from "./killProcedures";
 import { buildLinkAccountStatements, READ_ACTIVE_LINK_ACCOUNT } from "./linkAccount";
-import { watchForShadowingAccounts } from "./replicasName";
+import { watchForShadowingAccounts } from "./shadowingAccounts";
 import { reconcileRootAccess } from "./rootAccess";
 import {
   mayKeepReservedName,

@@ -3,7 +3,7 @@
  * before revocations, so that an application is not denied access in between.
  */
 import { escape } from "mysql2";
-import type { PrivilegesByScope } from "../../api/mysql/overlaps";
+import type { PrivilegesByScope } from "../../api/mysql/overlappingGrants";
 import { GRANT_OPTION } from "../../api/mysql/privilegeNames";
 import { scopeCoversDatabase, GLOBAL_SCOPE } from "../../api/mysql/scopes";
 import type { DeclaredStateChange } from "./change";
@@ -13,7 +13,7 @@ import {
   type MysqlAccountState,
   type ExistingMysqlAccount,
 } from "./mysqlAccounts";
-import { arePasswordOptionsEqual, buildPasswordOptionsClause } from "./terms";
+import { arePasswordOptionsEqual, buildPasswordOptionsClause } from "./passwordPolicy";
 
 const buildIdentifiedClause = (hash: string): string =>
   `IDENTIFIED WITH caching_sha2_password AS ${escape(hash)}`;

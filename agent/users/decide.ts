@@ -5,7 +5,7 @@ import type { MysqlCredentials } from "../mysqld/options";
 import type { DeclaredStateChange } from "./change";
 import { planAccountUpdate, planAccountCreation, planPasswordChanges } from "./changes";
 import { quoteAccountName, type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
-import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./wanted";
+import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
 
 /** The plan for one resource. If it has neither `changes` nor `why`, MySQL already matches the resource. */
 export interface DeclaredResourcePlan {

@@ -1,5 +1,5 @@
 /**
- * Tests the plans and reports for declared accounts and databases. test/process/long/declaredAccounts.test.ts
+ * Tests the plans and reports for declared accounts and databases. test/process/long/accounts/declaredAccounts.test.ts
  * runs them against MySQL.
  */
 import { describe, expect, test } from "vitest";
@@ -9,7 +9,7 @@ import { scopeCoversDatabase, parseGrantScope } from "../../api/mysql/scopes";
 import type { MysqldServer } from "../mysqld/server";
 import type { MysqlSession } from "../mysqld/session";
 import { planDatabaseChanges, type ExistingDatabases } from "./databases";
-import { detectAccountDrift } from "./look";
+import { detectAccountDrift } from "./detectDrift";
 import { retainUnchangedResourceStates } from "./report";
 
 const LIMITS = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };

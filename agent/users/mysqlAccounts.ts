@@ -7,8 +7,8 @@ import type { AccountLimits } from "../../api/wire/users";
 import type { ResolvedPrivileges } from "../../api/plan/privileges";
 import { formatDatabaseScope, quoteIdentifier, GLOBAL_SCOPE } from "../../api/mysql/scopes";
 import type { SqlRow } from "../mysqld/session";
-import { parsePrivilegeColumns, parsePrivilegeSet } from "./rows";
-import { parseUserAttributes, parsePasswordOptions, type AccountPasswordOptions } from "./terms";
+import { parsePrivilegeColumns, parsePrivilegeSet } from "./privilegeColumns";
+import { parseUserAttributes, parsePasswordOptions, type AccountPasswordOptions } from "./passwordPolicy";
 
 /** The actual or desired state of an account. */
 export interface MysqlAccountState extends ResolvedPrivileges {

@@ -3,7 +3,7 @@
  * only on the primary and only until mysqld exits. If it stayed in mysql.component, it would load with its
  * default rules at the next start, including on clones.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { MysqldServer } from "../mysqld/server";
 
 const QUERY_TIMEOUT_MS = 10_000;

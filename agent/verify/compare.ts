@@ -3,10 +3,10 @@
  * replicas read it once they have caught up. Equal checksums are conclusive, but concurrent writes can cause
  * a difference. The chunk is then read again under a lock that is held until every replica has responded.
  */
-import { SELECT_GTID_EXECUTED } from "../../api/wire/outside";
+import { SELECT_GTID_EXECUTED } from "../../api/wire/externalServer";
 import type { ChecksumResponse, ChecksumRequest } from "../../api/wire/verification";
 import { formatCount } from "../../lib/formatCount";
-import { buildChunkChecksumQuery, type TableChunk } from "./parts";
+import { buildChunkChecksumQuery, type TableChunk } from "./chunks";
 import type { SqlRow } from "../mysqld/session";
 import type { SqlBatchRunner } from "../replication/control";
 import { sleep } from "../sleep";

@@ -8,14 +8,14 @@ import {
   type DataVerificationReport,
   type DataVerificationRequest,
 } from "../../api/wire/verification";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { parseWireMessage } from "../../api/wire/schema";
 import { sleep } from "../sleep";
 import { compareTableChunk, type ChecksumPeers, type ChunkComparisonResult } from "./compare";
-import { buildChunkEndQuery, describeTableChunk, buildLastKeyQuery, type TableChunk } from "./parts";
+import { buildChunkEndQuery, describeTableChunk, buildLastKeyQuery, type TableChunk } from "./chunks";
 import type { SqlBatchRunner } from "../replication/control";
-import type { ReplicationLinkSession } from "../site/askLink";
-import { openExternalComparison, type DataComparisonSides } from "./outside";
+import type { ReplicationLinkSession } from "../site/linkClient";
+import { openExternalComparison, type DataComparisonSides } from "./externalSource";
 import { readTableShape, type TableChunkReader } from "./reader";
 import type { TableShape } from "./shape";
 import { getMysqlErrorNumber } from "../mysqld/session";

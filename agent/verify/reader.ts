@@ -8,7 +8,7 @@ import { parseWireMessage } from "../../api/wire/schema";
 import type { SqlRow } from "../mysqld/session";
 import { buildWaitForGtidsQuery } from "../mysqld/sql";
 import type { SqlBatchRunner } from "../replication/control";
-import { buildChunkChecksumQuery, type TableChunk } from "./parts";
+import { buildChunkChecksumQuery, type TableChunk } from "./chunks";
 import {
   buildTableColumnsQuery,
   parseTableShape,

@@ -1,7 +1,7 @@
 /** Determines where a new cluster's initial data comes from. Pure. */
 import type { MySQLClusterSpec } from "./mysqlcluster";
-import { replicatesFromExternalServer } from "./outside";
-import { usesEphemeralStorage } from "./podData";
+import { replicatesFromExternalServer } from "./externalSource";
+import { usesEphemeralStorage } from "./ephemeralStorage";
 
 type Spec = Pick<MySQLClusterSpec, "bootstrap" | "storage" | "replicaOf">;
 

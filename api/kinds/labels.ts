@@ -86,7 +86,7 @@ export const ANNOTATION = {
   grownFrom: "porpoise.dev/grown-from",
   /** On a data volume's claim: the StorageClass of the volume that will replace it. */
   movesTo: "porpoise.dev/moves-to",
-  /** On a data volume's claim: the size that the spec last requested (capabilities/storage/shrink.ts). */
+  /** On a data volume's claim: the size that the spec last requested (capabilities/scaling/storage/shrink.ts). */
   specSize: "porpoise.dev/spec-size",
   /** On a pod: the volumes that the node still has to expand, with their target sizes. */
   grows: "porpoise.dev/grows",
@@ -100,7 +100,7 @@ export const ANNOTATION = {
   writerEpoch: "porpoise.dev/writer-epoch",
   /**
    * On a StatefulSet: the CPU and memory for an in-place resize of its current pod
-   * (capabilities/cluster/sizing.ts).
+   * (capabilities/core/cluster/podResize.ts).
    */
   resize: "porpoise.dev/resize",
   /** On a MySQLCluster with scheduled hours: whether the last scheduled action was a start or a stop. */

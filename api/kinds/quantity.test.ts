@@ -60,7 +60,7 @@ test.each<[string | number, string]>([
   ["0.1Gi", "107374182400m"],
   ["0Mi", "0"],
   // Common spellings must not change, because they determine the pod revision
-  // (capabilities/instances/pod.ts).
+  // (capabilities/scaling/instances/pod.ts).
   ["500m", "500m"],
   ["16Gi", "16Gi"],
   ["128M", "128M"],

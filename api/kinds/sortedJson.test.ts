@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { signManifest } from "../../backup/catalog/encryption";
+import { signManifest } from "../../workloads/backup/catalog/encryption";
 import type { BackupManifest } from "../wire/backups";
-import { buildStagingDatabaseName } from "../wire/setAside";
+import { buildStagingDatabaseName } from "../wire/stagingDatabases";
 import { computeServerId } from "../mysql/serverId";
 import { toCanonicalJson } from "./sortedJson";
 

@@ -1,7 +1,7 @@
 /**
  * A cluster can adopt its MySQL image from an image catalog, or from the patch versions that a Porpoise
  * release ships. An annotation on the MySQLCluster records the adopted image, so a catalog change has no
- * effect until the rollout reaches that cluster (capabilities/catalog/). Pure.
+ * effect until the rollout reaches that cluster (capabilities/updates/catalog/). Pure.
  */
 import { ANNOTATION } from "../kinds/labels";
 import type { PorpoiseResource } from "../kinds/object";

@@ -8,7 +8,7 @@ import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { canonicaliseOptionName, findMysqlOptionInfo } from "../mysql/options";
 import { parseMysqlSize } from "../kinds/quantity";
 import { deriveMysqlLogOptions } from "./logs";
-import { isIgnoredLegacyOption } from "../mysql/reserved";
+import { isIgnoredLegacyOption } from "../mysql/reservedOptions";
 
 /** Maps canonical option names to values in my.cnf notation. */
 export type MyCnfOptions = Readonly<Record<string, string>>;
@@ -144,7 +144,7 @@ export function selectDynamicOptions(options: MyCnfOptions): Record<string, stri
 
 /**
  * Returns the static options that were changed or removed since mysqld started. The agents reset removed
- * dynamic options to their defaults online (agent/mysqld/takenBack.ts).
+ * dynamic options to their defaults online (agent/mysqld/resetOptions.ts).
  */
 export function listOptionsNeedingRestart(started: MyCnfOptions, desired: MyCnfOptions): string[] {
   const names = new Set([...Object.keys(started), ...Object.keys(desired)]);

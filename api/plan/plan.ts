@@ -11,9 +11,9 @@ import {
   changesStorageClass,
   needsSmallerVolume,
   type VolumeExpansionStep,
-} from "./growth";
+} from "./volumeChanges";
 import type { MemberGroupName } from "../kinds/members";
-import { usesEphemeralStorage } from "../kinds/podData";
+import { usesEphemeralStorage } from "../kinds/ephemeralStorage";
 import { listInstanceOrdinals, type DefaultedMySQLClusterSpec } from "../kinds/mysqlcluster";
 import {
   POD_RESTART_FIELDS,

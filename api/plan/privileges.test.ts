@@ -1,4 +1,4 @@
-/** Tests how grants combine. test/process/long/grants.test.ts checks the result against MySQL. */
+/** Tests how grants combine. test/process/long/accounts/grantSemantics.test.ts checks the result against MySQL. */
 import { expect, test } from "vitest";
 import type { DesiredGrant } from "../wire/users";
 import { haveOverlappingGrantPatterns, resolvePrivileges } from "./privileges";

@@ -1,8 +1,8 @@
 /** Expands presets and combines grants into privileges as MySQL stores them. */
 import type { GrantPreset, DesiredGrant } from "../wire/users";
-import { rewriteGlobalGrants, resolveEffectiveGrants } from "../mysql/everywhere";
-import { hasAmbiguousGrantPatterns, type PrivilegesByScope } from "../mysql/overlaps";
-import { ROOT_DYNAMIC_PRIVILEGES, ROOT_PRIVILEGES } from "../mysql/ownData";
+import { rewriteGlobalGrants, resolveEffectiveGrants } from "../mysql/globalGrants";
+import { hasAmbiguousGrantPatterns, type PrivilegesByScope } from "../mysql/overlappingGrants";
+import { ROOT_DYNAMIC_PRIVILEGES, ROOT_PRIVILEGES } from "../mysql/initialData";
 import {
   DATABASE_PRIVILEGES,
   GRANT_OPTION,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { createSeededRandom } from "../../testkit/random";
+import { createSeededRandom } from "../../test/kit/random";
 import { selectExpiredBackups, type RetentionCandidate } from "./retention";
 
 describe("retention", () => {

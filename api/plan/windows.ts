@@ -1,5 +1,5 @@
 /** Evaluates the maintenance windows and operating hours in `spec.maintenance`. */
-import { parseCronSchedule, validateCronSchedule, type CronSchedule } from "../kinds/clock";
+import { parseCronSchedule, validateCronSchedule, type CronSchedule } from "../kinds/cronSchedule";
 import { parseDurationMs } from "../kinds/duration";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
 

@@ -15,7 +15,7 @@
  *   POST /v1/restore   Performs a step of an in-place restore on this volume (restore.ts).
  *   PUT  /v1/agent     Replaces the agent's bundle, checked against header x-sha256, while mysqld keeps running.
  *   POST /v1/raft      Delivers a Raft message from a peer (raft.ts). Returns 204.
- *   GET  /v1/raft      With `Upgrade`, opens a connection for Raft messages (agent/peers/wire.ts). Returns 101.
+ *   GET  /v1/raft      With `Upgrade`, opens a connection for Raft messages (agent/peers/frameChannel.ts). Returns 101.
  *   POST /v1/publish   Writes an EndpointSlice for a leader that cannot reach the Kubernetes API. Returns 204.
  *
  * Port 8080 is plain HTTP and read-only. It serves /livez, /readyz, /primary and /replica (200 or 503),

@@ -1,6 +1,6 @@
 /**
  * The configuration, results and stored formats of backup and restore Jobs. This is the contract between
- * `capabilities/backup`, `backup/` and the agent of a restored cluster.
+ * `capabilities/backup`, `workloads/backup/` and the agent of a restored cluster.
  */
 import type { GtidText } from "../mysql/gtid";
 import type { CommitStamp } from "./timeline";
@@ -260,7 +260,7 @@ export interface RestoreJobConfig extends CommonJobConfig {
  */
 interface PrimaryAccessConfig extends Pick<CommonJobConfig, "clients"> {
   readonly login: string;
-  /** The restore's ID, used in the names of its staging databases (api/wire/setAside.ts). */
+  /** The restore's ID, used in the names of its staging databases (api/wire/stagingDatabases.ts). */
   readonly id: string;
 }
 

@@ -4,7 +4,7 @@
  * until it is terminated.
  */
 import type { ArchiverConfig } from "./archive";
-import type { MigrationDestination, ExternalServerConfig } from "./outside";
+import type { MigrationDestination, ExternalServerConfig } from "./externalServer";
 import {
   countSchema,
   objectSchema,

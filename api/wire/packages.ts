@@ -44,7 +44,7 @@ export const UNPACKED_BUNDLES_FOLDER = "/porpoise-bin";
  * The init container's script. It is in the pod template, so that write access to ConfigMaps is not enough to
  * change what runs. A bundle is compressed, and starts with a line that lists its files and sizes. Files are
  * replaced atomically, because an older agent may be running. Node.js is copied in chunks, as in
- * images/install.ts.
+ * scripts/images/initContainer.ts.
  */
 const UNPACK_SCRIPT = `const fs = require("node:fs"), { createHash } = require("node:crypto");
 const [from, to, ...asked] = process.argv.slice(1);

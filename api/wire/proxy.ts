@@ -40,7 +40,7 @@ export const PROXY_PATHS = {
 
 /**
  * The sockets in `PROXY_PATHS.run`: the admin socket, and those that make HAProxy queue clients
- * (proxy/haproxy).
+ * (workloads/proxy/haproxy).
  */
 export const PROXY_ADMIN_SOCKET = "proxy.sock";
 export const PLACEHOLDER_SERVER_SOCKETS = { entrance: "entrance.sock", inside: "inside.sock" } as const;

@@ -75,7 +75,7 @@ const HEALTH = objectSchema({
 });
 export type FollowerHealth = InferMessage<typeof HEALTH>;
 
-/** Before a switchover, these voters must start replicating from the target (agent/raft/turnAhead.ts). */
+/** Before a switchover, these voters must start replicating from the target (agent/raft/prepareSwitchover.ts). */
 const SWITCHOVER_PREPARATION = objectSchema({
   to: memberId,
   members,

@@ -3,7 +3,7 @@
  * The controller sends POST /v1/site to the leader of either cluster to move the writer role.
  */
 import { formatWriterEpoch, parseWriterEpoch } from "../kinds/siteRole";
-import { EXTERNAL_SERVER_STATE_SCHEMA } from "./outside";
+import { EXTERNAL_SERVER_STATE_SCHEMA } from "./externalServer";
 import {
   countSchema,
   objectSchema,

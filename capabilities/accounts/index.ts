@@ -1,9 +1,9 @@
 import { databaseAdmission, validateDatabase } from "../../webhooks/mysqldatabase/admission";
 import { userAdmission, validateUser } from "../../webhooks/mysqluser/admission";
 import type { CapabilityDefinition } from "../capability";
-import { credentialsReconciler } from "../credentials/reconciler";
-import { AccountController } from "../users/loop";
-import { createAccountAccessReconciler } from "../users/reconciler";
+import { credentialsReconciler } from "./credentials/reconciler";
+import { AccountController } from "./users/accountController";
+import { createAccountAccessReconciler } from "./users/reconciler";
 import { watchOwned, type Watch } from "../watching";
 
 export const accountsCapability: CapabilityDefinition = {

@@ -4,16 +4,16 @@ import { backupAdmission, validateBackup } from "../../webhooks/mysqlbackup/admi
 import { backupScheduleAdmission } from "../../webhooks/mysqlbackupschedule/admission";
 import { backupStoreAdmission } from "../../webhooks/mysqlbackupstore/admission";
 import { restoreAdmission, validateRestore } from "../../webhooks/mysqlrestore/admission";
-import { bootstrapInitReconciler } from "../bootstrap/init";
-import { bootstrapRestoreReconciler } from "../bootstrap/restore";
+import { bootstrapInitReconciler } from "./bootstrap/init";
+import { bootstrapRestoreReconciler } from "./bootstrap/restore";
 import type { CapabilityDefinition } from "../capability";
 import { watchOwned, watchResource } from "../watching";
-import { ArchiveProgressCache } from "./archive/book";
-import { createRequiredBackupCheck } from "./archive/needed";
+import { ArchiveProgressCache } from "./archive/progressCache";
+import { createRequiredBackupCheck } from "./archive/requiredBackups";
 import { createArchiveReconciler } from "./archive/reconciler";
-import { BackupHistoryCache } from "./copies/book";
-import { createBackupReconciler, createOpenBackupIndex } from "./copies/reconciler";
-import { BackupSweeper } from "./copies/sweep";
+import { BackupHistoryCache } from "./backups/historyCache";
+import { createBackupReconciler, createOpenBackupIndex } from "./backups/reconciler";
+import { BackupSweeper } from "./backups/sweep";
 import {
   createDataSwapReconciler,
   createRestoreReconciler,

@@ -3,10 +3,10 @@ import {
   getClusterKeyForObject,
   createStatusUpdateFilter,
   createJobPodChangeFilter,
-} from "../../kube/watchEvents";
+} from "../../lib/kube/watchEvents";
 import { clusterAdmission } from "../../webhooks/mysqlcluster/admission";
 import type { CapabilityDefinition } from "../capability";
-import { createBundleMaintenance } from "../installation/backgroundTasks";
+import { createBundleMaintenance } from "./installation/backgroundTasks";
 import { watchOwned } from "../watching";
 
 export const coreCapability: CapabilityDefinition = {

@@ -1,7 +1,7 @@
 import type { CapabilityDefinition } from "../capability";
-import { membersReconciler } from "../members/reconciler";
-import { preferredPrimaryReconciler } from "../preference/reconciler";
-import { replicaClusterReconciler, replicationLinkReconciler } from "../sites/reconciler";
+import { membersReconciler } from "./members/reconciler";
+import { preferredPrimaryReconciler } from "./preferredPrimary/reconciler";
+import { replicaClusterReconciler, replicationLinkReconciler } from "./sites/reconciler";
 import { watchOwned } from "../watching";
 
 /** Elections run in the pods (agent/raft), so a failover does not depend on the controller. */

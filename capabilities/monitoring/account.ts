@@ -6,8 +6,8 @@ import { selectExporterCollectors } from "../../api/kinds/collectors";
 import { buildClusterLabels } from "../../api/kinds/labels";
 import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
-import { buildClusterOwnerReference, type KubeObject } from "../../kube/objects";
-import type { DefaultedCluster } from "../cluster/cluster";
+import { buildClusterOwnerReference, type KubeObject } from "../../lib/kube/objects";
+import type { DefaultedCluster } from "../core/cluster/cluster";
 import type { MonitoringSpec } from "./exporter";
 
 type Grants = NonNullable<MySQLUser["spec"]["grants"]>;

@@ -2,8 +2,8 @@
  * Builds the `<cluster>-dashboard` ConfigMap, from which Grafana's sidecar loads the cluster's dashboards.
  */
 import { resourceNames } from "../../api/kinds/names";
-import type { KubeObject } from "../../kube/objects";
-import type { DefaultedCluster } from "../cluster/cluster";
+import type { KubeObject } from "../../lib/kube/objects";
+import type { DefaultedCluster } from "../core/cluster/cluster";
 import { CLUSTER_DASHBOARD } from "./dashboards/cluster";
 import { buildGrafanaDashboard } from "./dashboards/grafana";
 import { MYSQL_DASHBOARD } from "./dashboards/mysql";

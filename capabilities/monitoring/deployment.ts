@@ -17,24 +17,24 @@ import {
   METRICS_PORT,
   type MetricsConfig,
 } from "../../api/wire/metrics";
-import { buildClusterOwnerReference, type TypedKubeObject } from "../../kube/objects";
-import type { DefaultedCluster } from "../cluster/cluster";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../lib/kube/objects";
+import type { DefaultedCluster } from "../core/cluster/cluster";
 import {
   buildPodTemplate,
   buildLostNodeTolerations,
   inheritMemberPodOptions,
   type ThirdPartyContainerDefinition,
-} from "../cluster/pods/pod";
-import { resolveContainerResources } from "../cluster/pods/resources";
-import { SECRET_FILE_MODE } from "../cluster/pods/security";
+} from "../core/cluster/pods/pod";
+import { resolveContainerResources } from "../core/cluster/pods/resources";
+import { SECRET_FILE_MODE } from "../core/cluster/pods/security";
 import {
   buildAnnotationVolumeItem,
   mountReadOnly,
   buildSecretVolume,
   mountWritable,
   type PodVolumes,
-} from "../cluster/pods/volumes";
-import type { ControllerSettings } from "../cluster/settings";
+} from "../core/cluster/pods/volumes";
+import type { ControllerSettings } from "../core/cluster/settings";
 import { getMonitoringSecretName } from "./account";
 import { buildExporterArguments, type MonitoringSpec } from "./exporter";
 

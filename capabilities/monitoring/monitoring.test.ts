@@ -6,9 +6,9 @@ import {
   expectToMatchGoldenFile,
   buildSampleCluster,
   SAMPLE_CONTROLLER_SETTINGS,
-} from "../../testkit/controller/fakes";
-import { KubeError } from "../../kube/port";
-import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
+} from "../../test/kit/controller/fakes";
+import { KubeError } from "../../lib/kube/port";
+import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
 import { buildMonitoringAccounts } from "./account";
 import { buildExporterDeployment, type Deployment } from "./deployment";
 import { buildPodMonitor } from "./prometheus";

@@ -1,8 +1,8 @@
 /** Builds a cluster's PodMonitor and PrometheusRule for the Prometheus Operator. */
 import { buildClusterLabels, LABEL } from "../../api/kinds/labels";
 import { resourceNames } from "../../api/kinds/names";
-import { buildClusterOwnerReference, type KubeObject } from "../../kube/objects";
-import type { DefaultedCluster } from "../cluster/cluster";
+import { buildClusterOwnerReference, type KubeObject } from "../../lib/kube/objects";
+import type { DefaultedCluster } from "../core/cluster/cluster";
 import { EXPORTER_COMPONENT, METRICS_PORT_NAME } from "./deployment";
 import type { MonitoringSpec } from "./exporter";
 import { buildClusterRuleGroups } from "./rules/groups";

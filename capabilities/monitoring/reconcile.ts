@@ -2,20 +2,20 @@
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { LABEL } from "../../api/kinds/labels";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
-import type { ForeignObject } from "../../kube/foreign";
-import type { KubeObject, Pod, KubeObjectRef, Secret } from "../../kube/objects";
-import { hasExternalCertificate } from "../cluster/authorities";
-import { isStopRequested } from "../cluster/cluster";
-import type { ReconcileContext } from "../run/context";
-import { appendNameConflicts, type ObservedClusterState } from "../run/observed";
-import { readOwnedObject, deleteOwnedObject } from "../run/ownObject";
+import type { ForeignObject } from "../../lib/kube/foreign";
+import type { KubeObject, Pod, KubeObjectRef, Secret } from "../../lib/kube/objects";
+import { hasExternalCertificate } from "../core/cluster/clientCaBundle";
+import { isStopRequested } from "../core/cluster/cluster";
+import type { ReconcileContext } from "../core/run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../core/run/observed";
+import { readOwnedObject, deleteOwnedObject } from "../core/run/ownedObject";
 import { buildMonitoringAccounts, getMonitoringSecretName } from "./account";
 import { buildDashboardConfigMap } from "./dashboard";
 import { EXPORTER_COMPONENT, buildExporterDeployment, type Deployment } from "./deployment";
 import type { MonitoringSpec } from "./exporter";
-import { findExporterBlocker } from "./hindrance";
+import { findExporterBlocker } from "./exporterBlocker";
 import { PROMETHEUS_API_VERSION, buildPodMonitor, buildPrometheusRule } from "./prometheus";
-import type { UnwatchedObjectApplier } from "./unwatched";
+import type { UnwatchedObjectApplier } from "./unwatchedObjects";
 
 const deploymentRef = (clusterName: string) => ({
   apiVersion: "apps/v1",

@@ -4,12 +4,12 @@
  */
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
-import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/rights";
-import type { Reconciler } from "../run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../run/pace";
+import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/permissions";
+import type { Reconciler } from "../core/run/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../core/run/requeueDelays";
 import { PROMETHEUS_API_VERSION } from "./prometheus";
 import { reconcileMonitoring } from "./reconcile";
-import { UnwatchedObjectApplier } from "./unwatched";
+import { UnwatchedObjectApplier } from "./unwatchedObjects";
 
 /** The cache of unwatched objects lasts for the lifetime of the controller. */
 export const createMonitoringReconciler = (unwatched = new UnwatchedObjectApplier()): Reconciler => ({

@@ -1,9 +1,9 @@
 import type { CapabilityDefinition } from "../capability";
-import { createProxyReconciler } from "../proxy/reconciler";
-import { StaleEndpointRemover } from "../services/deadEndpoints";
-import { endpointsReconciler, servicesReconciler } from "../services/reconciler";
+import { createProxyReconciler } from "./proxy/reconciler";
+import { StaleEndpointRemover } from "./services/staleEndpointRemover";
+import { endpointsReconciler, servicesReconciler } from "./services/reconciler";
 import { watchOwned } from "../watching";
-import { networkPolicyReconciler } from "./reconciler";
+import { networkPolicyReconciler } from "./policy/reconciler";
 
 export const networkCapability: CapabilityDefinition = {
   name: "network",

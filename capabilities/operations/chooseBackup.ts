@@ -7,8 +7,8 @@ import { containsGtidSet, parseGtidSet, type GtidSet, type GtidText } from "../.
 import { LABEL } from "../../api/kinds/labels";
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../api/kinds/names";
-import type { KubeObject } from "../../kube/objects";
-import type { ReconcileContext } from "../run/context";
+import type { KubeObject } from "../../lib/kube/objects";
+import type { ReconcileContext } from "../core/run/context";
 
 export type RebuildBackupChoice = { readonly name: string } | { readonly refused: string };
 

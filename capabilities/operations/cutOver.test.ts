@@ -2,11 +2,11 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { buildInstanceHostname } from "../../api/kinds/names";
-import { EXTERNAL_SERVER_ID, type ExternalServerState } from "../../api/wire/outside";
+import { EXTERNAL_SERVER_ID, type ExternalServerState } from "../../api/wire/externalServer";
 import type { WriterRoleRequest, SiteReplicationStatus } from "../../api/wire/site";
-import type { KubeObject } from "../../kube/objects";
-import { buildSampleCluster } from "../../testkit/controller/fakes";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import type { KubeObject } from "../../lib/kube/objects";
+import { buildSampleCluster } from "../../test/kit/controller/fakes";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 const replicaOf = {
   endpoints: [{ host: "second" }, { host: "first", port: 3307, weight: 90 }],

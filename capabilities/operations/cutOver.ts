@@ -1,10 +1,10 @@
 /**
  * Promotion of a cluster that replicates from an external server. The user makes that server read-only. The
- * primary detects this, applies the remaining transactions and opens for writes (agent/site/outside.ts). A
+ * primary detects this, applies the remaining transactions and opens for writes (agent/site/cutover.ts). A
  * forced promotion does not wait, provided that the external server is not seen to be writable.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
-import { formatExternalSourceName } from "../../api/kinds/outside";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { formatExternalSourceName } from "../../api/kinds/externalSource";
 import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import {
   PROMOTION_REQUEST_TTL_MS,
@@ -12,7 +12,7 @@ import {
   type WriterRoleRequest,
 } from "../../api/wire/site";
 import { formatCount } from "../../lib/formatCount";
-import { buildClusterRef, createOwnPrimaryClient } from "../run/otherCluster";
+import { buildClusterRef, createOwnPrimaryClient } from "../core/run/siteClients";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -24,7 +24,7 @@ import {
   type OperationSituation,
 } from "./decision";
 import { describePossibleDataLoss } from "./lostSite";
-import type { OperationStatus, OperationStepState } from "./record";
+import type { OperationStatus, OperationStepState } from "./status";
 
 const CUTOVER_STEP = "cut over";
 /** How long a check waits for the transactions that the source had when the check began. */

@@ -1,9 +1,9 @@
 /** Defines the interface that each operation type implements, with its inputs and outputs. */
-import type { DefaultedCluster } from "../cluster/cluster";
-import type { ReconcileContext } from "../run/context";
-import type { OperationOutcome, DefaultedOperation, OperationStatus, OperationStepState } from "./record";
-import type { ObservedInstance } from "../cluster/instance";
-import type { ClusterMembers } from "../cluster/members/members";
+import type { DefaultedCluster } from "../core/cluster/cluster";
+import type { ReconcileContext } from "../core/run/context";
+import type { OperationOutcome, DefaultedOperation, OperationStatus, OperationStepState } from "./status";
+import type { ObservedInstance } from "../core/cluster/instance";
+import type { ClusterMembers } from "../core/cluster/members/members";
 
 /** The observed state that is available to every operation type. */
 export interface OperationSituation {

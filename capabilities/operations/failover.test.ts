@@ -1,6 +1,6 @@
 /** Tests the failover operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 const LOSS = "Commits that only shop-0, shop-2 hold.";
 

@@ -4,8 +4,8 @@
  * operation starts.
  */
 import type { OperationProcedure, OperationSituation } from "./decision";
-import { ELECT_PRIMARY_STEP, electionProcedure } from "./electAgain";
-import { quorumRecoveryProcedure } from "./goOnAlone";
+import { ELECT_PRIMARY_STEP, electionProcedure } from "./election";
+import { quorumRecoveryProcedure } from "./quorumRecovery";
 
 const isElection = ({ steps = [] }: NonNullable<OperationSituation["operation"]["status"]>): boolean =>
   steps.some(({ name }) => name === ELECT_PRIMARY_STEP);

@@ -4,8 +4,8 @@ import type { MemberStatus } from "../../api/wire/memberStatus";
 import { buildInstanceHostname } from "../../api/kinds/names";
 import { readFencedInstances } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 let w: OperationTestHarness;
 

@@ -5,11 +5,11 @@
  */
 import { readFencedInstances, formatFenceAnnotation, type FencesByInstance } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { toObjectRef } from "../../kube/objects";
-import { formatRfc3339 } from "../../kube/time";
+import { toObjectRef } from "../../lib/kube/objects";
+import { formatRfc3339 } from "../../lib/kube/time";
 import { formatCount } from "../../lib/formatCount";
-import type { ObservedInstance } from "../cluster/instance";
-import type { ReconcileContext } from "../run/context";
+import type { ObservedInstance } from "../core/cluster/instance";
+import type { ReconcileContext } from "../core/run/context";
 import {
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -20,7 +20,7 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { OperationOutcome, OperationStepState } from "./record";
+import type { OperationOutcome, OperationStepState } from "./status";
 
 interface WriteFences {
   readonly do: "write";

@@ -3,7 +3,7 @@ import { operationAdmission } from "../../webhooks/mysqloperation/admission";
 import { validateOperation } from "../../webhooks/mysqloperation/validate";
 import type { CapabilityDefinition } from "../capability";
 import { watchResource } from "../watching";
-import { volumeRefillReconciler } from "./filling";
+import { volumeRefillReconciler } from "./volumeRefill";
 import { OPERATION_PROCEDURES } from "./procedures";
 import { createOperationReconciler, createUnfinishedOperationIndex, sweepOperations } from "./reconciler";
 import { upgradeCheckReconciler } from "./upgradeCheck";

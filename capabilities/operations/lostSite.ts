@@ -5,19 +5,19 @@ import { findAccessDenial, formatQualifiedName } from "../../api/kinds/access";
 import { listDeclaredMembers } from "../../api/kinds/members";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
-import { parseRemoteSourceName } from "../../api/kinds/outside";
+import { parseRemoteSourceName } from "../../api/kinds/externalSource";
 import type { WriterRoleResponse } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { formatCount } from "../../lib/formatCount";
-import { listWritablePrimaries } from "../cluster/members/leadership";
-import { listClusterIds } from "../cluster/siteRole";
-import type { ReconcileContext } from "../run/context";
+import { listWritablePrimaries } from "../core/cluster/members/leadership";
+import { listClusterIds } from "../core/cluster/siteRole";
+import type { ReconcileContext } from "../core/run/context";
 import {
   resolvePeerAgent,
   buildClusterRef,
   createOwnPrimaryClient,
   type NamespacedClusterName,
-} from "../run/otherCluster";
+} from "../core/run/siteClients";
 
 export interface SourceClusterState {
   /** Absent if the source was deleted or is in another Kubernetes cluster. */

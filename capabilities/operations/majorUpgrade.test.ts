@@ -1,12 +1,12 @@
 /** Upgrades from 8.0 to 8.4 through whole reconciliations, with instances whose data stay converted. */
 import { describe, expect, test } from "vitest";
-import { AgentTooOldError } from "../../agentClient/agents";
+import { AgentTooOldError } from "../../lib/agentClient/client";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { CONTROLLER_PODS } from "../../api/kinds/names";
-import type { Pod } from "../../kube/objects";
-import { KubeError } from "../../kube/port";
-import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import type { Pod } from "../../lib/kube/objects";
+import { KubeError } from "../../lib/kube/port";
+import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 const NATIVE = { message: "native accounts: legacy@%", unlessOption: "mysql_native_password" };
 const MAX_STEPS = 25;

@@ -3,7 +3,7 @@ import type { SupportedOperationType } from "../../api/kinds/mysqloperation";
 import type { OperationProcedure } from "./decision";
 import { failoverProcedure } from "./failover";
 import { fenceProcedure, unfenceProcedure } from "./fence";
-import { startClusterProcedure, stopClusterProcedure } from "./power";
+import { startClusterProcedure, stopClusterProcedure } from "./stopStart";
 import { promoteProcedure } from "./promote";
 import { rebuildProcedure } from "./rebuild";
 import { reconfigureProcedure } from "./reconfigure";

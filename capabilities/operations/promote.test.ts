@@ -3,12 +3,12 @@ import { beforeEach, expect, test } from "vitest";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { SiteReplicationStatus } from "../../api/wire/site";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import {
   addRemoteCluster,
   EAST_CLUSTER_ID,
   buildRemoteClusterRef,
-} from "../../testkit/controller/playedSites";
+} from "../../test/kit/controller/remoteSites";
 
 const FOLLOWS: SiteReplicationStatus = {
   phase: "follows",

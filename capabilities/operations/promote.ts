@@ -1,14 +1,14 @@
 /**
  * The promote operation. A planned promotion moves spec.replicaOf to the source cluster, which triggers a
- * switchover between the sites (capabilities/sites). The operation waits for the switchover, and reverts both
+ * switchover between the sites (capabilities/failover/sites). The operation waits for the switchover, and reverts both
  * specs if the source remains the writer.
  */
 import { formatQualifiedName, findSwitchoverDenial } from "../../api/kinds/access";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../api/kinds/outside";
-import type { ReconcileContext } from "../run/context";
-import { buildClusterRef, parseNamespacedClusterName } from "../run/otherCluster";
-import { resolveClusterReference } from "../run/otherSite";
+import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../api/kinds/externalSource";
+import type { ReconcileContext } from "../core/run/context";
+import { buildClusterRef, parseNamespacedClusterName } from "../core/run/siteClients";
+import { resolveClusterReference } from "../core/run/sourceCluster";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -18,10 +18,10 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import { remotePromotionProcedure, isRemotePromotion } from "./askFar";
+import { remotePromotionProcedure, isRemotePromotion } from "./remotePromotion";
 import { migrationCutoverProcedure, isMigrationCutover } from "./cutOver";
-import type { OperationStatus, OperationStepState } from "./record";
-import { isForcedPromotion, forcedPromotionProcedure } from "./takeByForce";
+import type { OperationStatus, OperationStepState } from "./status";
+import { isForcedPromotion, forcedPromotionProcedure } from "./forcedPromotion";
 
 const SWAP_ROLES_STEP = "move spec.replicaOf";
 const OPEN_STEP = "take the writes";

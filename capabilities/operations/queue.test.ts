@@ -1,7 +1,7 @@
 /** Tests the queueing, suspension and expiry of operations. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { rejectField } from "../../api/kinds/problem";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 let w: OperationTestHarness;
 

@@ -1,6 +1,6 @@
 /** Tests the rebuild operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 let w: OperationTestHarness;
 

@@ -10,9 +10,9 @@
  * deleting a volume, and again before deleting the pod that uses it.
  */
 import { formatCount } from "../../lib/formatCount";
-import { isStopRequested } from "../cluster/cluster";
-import { shouldWaitForMember, isMemberPodBlocked } from "../run/blocked";
-import { planRollingRestart } from "../run/restarts";
+import { isStopRequested } from "../core/cluster/cluster";
+import { shouldWaitForMember, isMemberPodBlocked } from "../core/run/podBlockers";
+import { planRollingRestart } from "../core/run/restarts";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -24,15 +24,15 @@ import {
   type OperationDecision,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./record";
+import type { OperationStepState } from "./status";
 import {
   wipeInstanceVolume,
   readRebuildFacts,
   type WipeVolumeEffect,
   type RebuildFacts,
   type RebuildSituation,
-} from "./rebuiltVolumes";
-import type { ObservedInstance } from "../cluster/instance";
+} from "./rebuildVolumes";
+import type { ObservedInstance } from "../core/cluster/instance";
 
 const WIPE_STEP_PREFIX = "empty ";
 const nameWipeStep = (name: string): string => `${WIPE_STEP_PREFIX}${name}`;

@@ -4,15 +4,15 @@
  * the operation's status.
  */
 import { formatAdmissionDenial } from "../../api/kinds/problem";
-import { checkCrossNamespaceOperation } from "../../api/mysql/guests";
-import { describeMaintenanceWindowWait } from "../cluster/closedWindow";
-import { isStopRequested } from "../cluster/cluster";
-import type { ObservedInstance } from "../cluster/instance";
-import { getRecordStoreFromContext, setRecordOwner, writeRecordStatus } from "../records/store";
-import type { ReconcileContext } from "../run/context";
-import type { ObservedClusterState } from "../run/observed";
-import { describePendingDisruption } from "../run/pendingEffects";
-import { describeScalingWait } from "../run/status/scaling";
+import { checkCrossNamespaceOperation } from "../../api/mysql/crossNamespacePolicy";
+import { describeMaintenanceWindowWait } from "../core/cluster/maintenanceWindow";
+import { isStopRequested } from "../core/cluster/cluster";
+import type { ObservedInstance } from "../core/cluster/instance";
+import { getRecordStoreFromContext, setRecordOwner, writeRecordStatus } from "../core/records/store";
+import type { ReconcileContext } from "../core/run/context";
+import type { ObservedClusterState } from "../core/run/observed";
+import { describePendingDisruption } from "../core/run/pendingEffects";
+import { describeScalingWait } from "../core/run/status/scaling";
 import {
   buildTimeoutOutcome,
   CANCELLED_BEFORE_START,
@@ -27,7 +27,7 @@ import {
   updateOperationSteps,
   type OperationOutcome,
   type DefaultedOperation,
-} from "./record";
+} from "./status";
 import {
   finishOperation,
   markOperationQueued,

@@ -2,17 +2,21 @@
  * Reconciles MySQLOperations, which are one-off actions that run as part of their cluster's reconciliation.
  */
 import { formatValidationProblem, type ValidationProblem } from "../../api/kinds/problem";
-import type { ControllerLogger } from "../../kube/log";
-import { toObjectRef } from "../../kube/objects";
-import { OpenRecordIndex } from "../records/openRecords";
-import { getRecordStore, emitRecordEvent } from "../records/store";
-import { resyncRecords } from "../records/sweep";
-import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../run/reconciler";
-import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../run/pace";
+import type { ControllerLogger } from "../../lib/kube/log";
+import { toObjectRef } from "../../lib/kube/objects";
+import { OpenRecordIndex } from "../core/records/openRecords";
+import { getRecordStore, emitRecordEvent } from "../core/records/store";
+import { resyncRecords } from "../core/records/resync";
+import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../core/run/reconciler";
+import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../core/run/requeueDelays";
 import { buildFailedOutcome } from "./decision";
-import { failUnfinishedOperations, suspendOperations, suspendOrphanedOperations } from "./hold";
+import {
+  failUnfinishedOperations,
+  suspendOperations,
+  suspendOrphanedOperations,
+} from "./suspendedOperations";
 import { reconcileOperations } from "./reconcile";
-import { normaliseOperation, type DefaultedOperation } from "./record";
+import { normaliseOperation, type DefaultedOperation } from "./status";
 import {
   finishOperation,
   OPERATION_RECORD_KIND,
@@ -20,7 +24,7 @@ import {
   type OperationDependencies,
   type OperationStore,
 } from "./store";
-import type { KubeClient } from "../../kube/port";
+import type { KubeClient } from "../../lib/kube/port";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 
 export const createUnfinishedOperationIndex = (

@@ -1,8 +1,8 @@
 /** Tests the reconfigure operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 let w: OperationTestHarness;
 

@@ -4,12 +4,12 @@
  * start with an option falls back to the previous options and reports that (configure.md), so an invalid
  * value costs one restart of one replica.
  */
-import { mapFieldsToGitOpsTools } from "../../api/kinds/managers";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { mapFieldsToGitOpsTools } from "../../api/kinds/gitOpsManagers";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { serializeOptionValue, matchOptionSpelling, type SpecConfig } from "../../api/plan/configChange";
-import { isDefinitiveApiRejection } from "../../kube/errors";
-import { toObjectRef } from "../../kube/objects";
-import type { ReconcileContext } from "../run/context";
+import { isDefinitiveApiRejection } from "../../lib/kube/errors";
+import { toObjectRef } from "../../lib/kube/objects";
+import type { ReconcileContext } from "../core/run/context";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -20,8 +20,8 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import { findReconfigureBlocker, type ReconfigureBlocker } from "./optionsInForce";
-import type { OperationOutcome, OperationStepState } from "./record";
+import { findReconfigureBlocker, type ReconfigureBlocker } from "./optionProgress";
+import type { OperationOutcome, OperationStepState } from "./status";
 
 const WRITE_STEP = "set spec.config";
 const APPLY_ONLINE_STEP = "set what goes online";

@@ -1,10 +1,10 @@
 /** Tests the restart operation and its rolling restart through full reconciliations. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { decideRolloutStep } from "../rollout/decide";
-import { buildSampleMemberStatus, buildSampleCluster } from "../../testkit/controller/fakes";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
-import type { ObservedInstance } from "../cluster/instance";
-import { buildClusterMembers } from "../cluster/members/members";
+import { decideRolloutStep } from "../updates/rollout/decide";
+import { buildSampleMemberStatus, buildSampleCluster } from "../../test/kit/controller/fakes";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
+import type { ObservedInstance } from "../core/cluster/instance";
+import { buildClusterMembers } from "../core/cluster/members/members";
 
 let w: OperationTestHarness;
 

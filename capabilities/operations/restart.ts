@@ -14,8 +14,8 @@ import {
   type OperationDecision,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./record";
-import type { ObservedInstance } from "../cluster/instance";
+import type { OperationStepState } from "./status";
+import type { ObservedInstance } from "../core/cluster/instance";
 
 const SWITCHOVER_STEP = "switchover";
 /** A key in `status.before`. The other keys are instance names, with pod UIDs as values. */

@@ -1,8 +1,8 @@
 /** Tests that the result of an operation claims only what was observed. */
 import { beforeEach, expect, test } from "vitest";
 import type { DataVerificationReport } from "../../api/wire/verification";
-import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import { restartProcedure } from "./restart";
 
 let w: OperationTestHarness;

@@ -5,7 +5,7 @@
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLUser, MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 let w: OperationTestHarness;
 

@@ -2,7 +2,7 @@
  * Rotates the certificates or the CA. The operation annotates the Secret `<cluster>-ca`, and capabilities/tls
  * does the rotation. It succeeds when all members have loaded the new certificates.
  */
-import { formatRfc3339 } from "../../kube/time";
+import { formatRfc3339 } from "../../lib/kube/time";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -14,8 +14,8 @@ import {
 } from "./decision";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { resourceNames } from "../../api/kinds/names";
-import type { ReconcileContext } from "../run/context";
-import type { ObservedClusterState } from "../run/observed";
+import type { ReconcileContext } from "../core/run/context";
+import type { ObservedClusterState } from "../core/run/observed";
 
 interface Facts {
   /** The rotation state of the cluster's CA. Absent if no instance has responded. */

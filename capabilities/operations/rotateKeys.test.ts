@@ -1,9 +1,9 @@
 /** Tests master key rotation, which notifies every agent and then runs a rolling restart. */
 import { expect, test } from "vitest";
 import type { KeyringStatus } from "../../api/wire/memberStatus";
-import { buildSampleCluster } from "../../testkit/controller/fakes";
-import type { ObservedInstance } from "../cluster/instance";
-import { buildClusterMembers } from "../cluster/members/members";
+import { buildSampleCluster } from "../../test/kit/controller/fakes";
+import type { ObservedInstance } from "../core/cluster/instance";
+import { buildClusterMembers } from "../core/cluster/members/members";
 import type { OperationSituation } from "./decision";
 import { rotateProcedure } from "./rotate";
 

@@ -4,9 +4,9 @@
  * rotation.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { toObjectRef } from "../../kube/objects";
-import { formatRfc3339 } from "../../kube/time";
-import type { ObservedInstance } from "../cluster/instance";
+import { toObjectRef } from "../../lib/kube/objects";
+import { formatRfc3339 } from "../../lib/kube/time";
+import type { ObservedInstance } from "../core/cluster/instance";
 import {
   getPreOperationValue,
   buildSucceededOutcome,

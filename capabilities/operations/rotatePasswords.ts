@@ -1,17 +1,17 @@
 /**
  * Rotates passwords. The operation annotates each MySQLUser that has a generated password, and
- * capabilities/users changes the password. Repeating a request with the same timestamp has no further effect.
+ * capabilities/accounts/users changes the password. Repeating a request with the same timestamp has no further effect.
  */
 import { getClusterNamespace } from "../../api/kinds/object";
 import { getAccountName, MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
-import { toObjectRef, type KubeObject } from "../../kube/objects";
-import type { KubeClient } from "../../kube/port";
-import { formatRfc3339 } from "../../kube/time";
+import { toObjectRef, type KubeObject } from "../../lib/kube/objects";
+import type { KubeClient } from "../../lib/kube/port";
+import { formatRfc3339 } from "../../lib/kube/time";
 import { formatCount } from "../../lib/formatCount";
-import { createAllowedNamespaceCheck } from "../records/store";
-import type { ReconcileContext } from "../run/context";
+import { createAllowedNamespaceCheck } from "../core/records/store";
+import type { ReconcileContext } from "../core/run/context";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -21,7 +21,7 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { DefaultedOperation } from "./record";
+import type { DefaultedOperation } from "./status";
 
 const STEP = "replace the passwords";
 /** A key in `status.before`. */

@@ -3,17 +3,17 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
 import type { ValidationProblem } from "../../api/kinds/problem";
-import type { RbacPermission } from "../../api/kinds/rights";
-import type { OpenRecordIndex } from "../records/openRecords";
-import type { KubeObject } from "../../kube/objects";
-import { trimToOperationSummary } from "../../kube/trim";
-import type { RecordKindDefinition } from "../records/kind";
+import type { RbacPermission } from "../../api/kinds/permissions";
+import type { OpenRecordIndex } from "../core/records/openRecords";
+import type { KubeObject } from "../../lib/kube/objects";
+import { trimToOperationSummary } from "../../lib/kube/trim";
+import type { RecordKindDefinition } from "../core/records/kind";
 import {
   readOpenRecords,
   emitRecordEvent,
   writeRecordStatus,
   type ClusterRecordStore,
-} from "../records/store";
+} from "../core/records/store";
 import type { ProceduresByOperationType } from "./decision";
 import {
   normaliseOperation,
@@ -23,7 +23,7 @@ import {
   buildQueuedOperationStatus,
   type OperationOutcome,
   type DefaultedOperation,
-} from "./record";
+} from "./status";
 
 /** Validates an operation against its cluster with the same rules as the admission webhook. */
 export type OperationValidator = (

@@ -2,17 +2,17 @@
  * The switchover operation asks the primary once to transfer leadership. It succeeds when a newly elected
  * primary is seen to accept writes.
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { getAgentAddress } from "../../agentClient/agents";
-import type { ObservedInstance } from "../cluster/instance";
+import { getAgentAddress } from "../../lib/agentClient/client";
+import type { ObservedInstance } from "../core/cluster/instance";
 import {
   formatTermPhrase,
   wasElectedAfterTerm,
   getCurrentTermOutageMs,
   buildLeadershipRecord,
-} from "../cluster/members/leadership";
-import type { ReconcileContext } from "../run/context";
+} from "../core/cluster/members/leadership";
+import type { ReconcileContext } from "../core/run/context";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -23,7 +23,7 @@ import {
   type OperationDecision,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./record";
+import type { OperationStepState } from "./status";
 
 const TRANSFER_STEP = "hand over";
 const OPEN_STEP = "open";

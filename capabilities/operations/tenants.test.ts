@@ -1,8 +1,8 @@
 /** Tests tenant isolation: an operation can do only what its cluster allows, even with a forged status. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
-import { takeRoundRobinByNamespace } from "../records/fairly";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
+import { takeRoundRobinByNamespace } from "../core/records/roundRobin";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 let w: OperationTestHarness;
 let calls: string[];

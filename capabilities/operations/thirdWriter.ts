@@ -6,10 +6,10 @@ import { findAccessDenial, formatQualifiedName } from "../../api/kinds/access";
 import { readForcedDemotion } from "../../api/kinds/deposed";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { readForcedTakeover } from "../../api/kinds/siteRole";
-import type { KubeObject } from "../../kube/objects";
-import { listClusterIds, listClusterMetadata } from "../cluster/siteRole";
-import type { ReconcileContext } from "../run/context";
-import { resolveClusterReference } from "../run/otherSite";
+import type { KubeObject } from "../../lib/kube/objects";
+import { listClusterIds, listClusterMetadata } from "../core/cluster/siteRole";
+import type { ReconcileContext } from "../core/run/context";
+import { resolveClusterReference } from "../core/run/sourceCluster";
 import type { SourceClusterState } from "./lostSite";
 
 /** Returns the refusal as complete sentences, or undefined if no third cluster is known to be the writer. */

@@ -3,15 +3,15 @@
  * result. After a failure, a cancellation or a timeout it restores the previous version, but only while the
  * primary's data is known to be unconverted (ADR 46).
  */
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { extractPatchVersion, getMysqlSeriesName } from "../../api/mysql/versions";
 import { sortInRestartOrder } from "../../api/plan/rollout";
-import { isDefinitiveApiRejection } from "../../kube/errors";
-import { toObjectRef } from "../../kube/objects";
-import { isImageUpgradePending, type ObservedInstance } from "../cluster/instance";
-import type { ReconcileContext } from "../run/context";
-import { planRollingRestart } from "../run/restarts";
+import { isDefinitiveApiRejection } from "../../lib/kube/errors";
+import { toObjectRef } from "../../lib/kube/objects";
+import { isImageUpgradePending, type ObservedInstance } from "../core/cluster/instance";
+import type { ReconcileContext } from "../core/run/context";
+import { planRollingRestart } from "../core/run/restarts";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -23,10 +23,10 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { OperationOutcome, OperationStepState } from "./record";
+import type { OperationOutcome, OperationStepState } from "./status";
 import { checkUpgradeCompatibility, describeUpgradeProblems } from "./upgradeCheck";
-import { describeUpgradeStartFailure } from "./upgradeTrial";
-import type { UpgradeCheckState } from "../run/observed";
+import { describeUpgradeStartFailure } from "./upgradeFailure";
+import type { UpgradeCheckState } from "../core/run/observed";
 
 const CHECK_STEP = "look for what is gone";
 const WRITE_STEP = "set spec.version";

@@ -1,17 +1,17 @@
 /** The check before a major upgrade, for the upgrade operation and for a direct edit of spec.version. */
-import { getAgentAddress, AgentTooOldError } from "../../agentClient/agents";
-import { getErrorMessage } from "../../api/kinds/errorText";
+import { getAgentAddress, AgentTooOldError } from "../../lib/agentClient/client";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { toBareOptionName } from "../../api/mysql/options";
 import { getMysqlSeriesName } from "../../api/mysql/versions";
 import { collectRequestedOptions } from "../../api/plan/effectiveOptions";
-import { toObjectRef } from "../../kube/objects";
-import { isStopRequested, type DefaultedCluster } from "../cluster/cluster";
-import type { Reconciler } from "../run/reconciler";
-import type { ReconcileContext } from "../run/context";
-import type { ObservedClusterState, UpgradeCheckState } from "../run/observed";
-import { REQUEUE_BLOCKED_MS } from "../run/pace";
-import { trueCondition, stalledCondition } from "../run/status/facts";
+import { toObjectRef } from "../../lib/kube/objects";
+import { isStopRequested, type DefaultedCluster } from "../core/cluster/cluster";
+import type { Reconciler } from "../core/run/reconciler";
+import type { ReconcileContext } from "../core/run/context";
+import type { ObservedClusterState, UpgradeCheckState } from "../core/run/observed";
+import { REQUEUE_BLOCKED_MS } from "../core/run/requeueDelays";
+import { trueCondition, stalledCondition } from "../core/run/status/facts";
 
 /**
  * Queries the primary, or a caught-up replica if the primary's agent is from a release that lacks some

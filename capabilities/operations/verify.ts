@@ -8,11 +8,11 @@ import type {
   DataVerificationReport,
   DataVerificationRequest,
 } from "../../api/wire/verification";
-import { getAgentAddress, AgentTooOldError } from "../../agentClient/agents";
-import { getErrorMessage } from "../../api/kinds/errorText";
-import { replicatesFromExternalServer } from "../../api/kinds/outside";
+import { getAgentAddress, AgentTooOldError } from "../../lib/agentClient/client";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import { formatCount } from "../../lib/formatCount";
-import type { ReconcileContext } from "../run/context";
+import type { ReconcileContext } from "../core/run/context";
 import {
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -22,7 +22,7 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./record";
+import type { OperationStepState } from "./status";
 
 const COMPARE_STEP = "compare";
 /** Further findings are only counted. */

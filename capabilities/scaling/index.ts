@@ -1,11 +1,11 @@
 import { readPoolAdmission } from "../../webhooks/mysqlreadpool/admission";
 import type { CapabilityDefinition } from "../capability";
-import { scheduledStopReconciler } from "../hours/reconciler";
-import { clusterStopReconciler, instancesReconciler, scaleInReconciler } from "../instances/reconciler";
-import { ReadPoolCache } from "../pools/book";
-import { createReadPoolReconciler } from "../pools/reconciler";
-import { podResizeReconciler } from "../resources/reconciler";
-import { storageReconciler } from "../storage/reconciler";
+import { scheduledStopReconciler } from "./scheduledStop/reconciler";
+import { clusterStopReconciler, instancesReconciler, scaleInReconciler } from "./instances/reconciler";
+import { ReadPoolCache } from "./pools/readPoolCache";
+import { createReadPoolReconciler } from "./pools/reconciler";
+import { podResizeReconciler } from "./resources/reconciler";
+import { storageReconciler } from "./storage/reconciler";
 import { watchOwned, watchResource } from "../watching";
 
 export const scalingCapability: CapabilityDefinition = {

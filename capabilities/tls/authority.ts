@@ -1,26 +1,26 @@
 /** Manages the cluster's CA in `<cluster>-ca`: its trust bundle and the steps of a rotation (rotation.ts). */
-import { digestActiveCertificate } from "../../api/plan/inForce";
+import { digestActiveCertificate } from "../../api/plan/activeCertificate";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { CA_COMMON_NAME_PREFIX, resourceNames } from "../../api/kinds/names";
-import { hasExternalCertificate } from "../cluster/authorities";
+import { hasExternalCertificate } from "../core/cluster/clientCaBundle";
 import {
   MEMBER_CERTIFICATE_BACKDATE_MS,
   CA_VALIDITY_DAYS,
   computeValidityFromDays,
-} from "../cluster/certificateRenewal";
+} from "../core/cluster/certificateRenewal";
 import {
   createCertificateAuthority,
   inspectCertificate,
   type CertificateKeyPair,
-} from "../cluster/certificates";
-import type { ObservedInstance } from "../cluster/instance";
-import { buildSecret, decodeSecretValue } from "../cluster/secrets";
-import { findForeignObject } from "../../kube/foreign";
-import type { Secret } from "../../kube/objects";
-import { formatRfc3339 } from "../../kube/time";
-import type { ReconcileContext } from "../run/context";
-import type { ObservedClusterState } from "../run/observed";
-import { joinPemCertificates, splitPemCertificates } from "./given";
+} from "../core/cluster/certificates";
+import type { ObservedInstance } from "../core/cluster/instance";
+import { buildSecret, decodeSecretValue } from "../core/cluster/secrets";
+import { findForeignObject } from "../../lib/kube/foreign";
+import type { Secret } from "../../lib/kube/objects";
+import { formatRfc3339 } from "../../lib/kube/time";
+import type { ReconcileContext } from "../core/run/context";
+import type { ObservedClusterState } from "../core/run/observed";
+import { joinPemCertificates, splitPemCertificates } from "./validateExternalCert";
 import { planCaRotationStep, type CaRotationState, type CaRotationStep } from "./rotation";
 
 const NEVER = { ca: 0, certificates: 0 };

@@ -1,25 +1,25 @@
 /**
  * Strict clients require key identifiers (RFC 5280, 4.2.1). Certificates from earlier releases gain them
  * while the cluster runs, and clients with the old CA file can still connect. For a test with openssl, Python
- * and a real mysqld, see test/process/long/strict.test.ts.
+ * and a real mysqld, see test/process/long/tls/strictX509.test.ts.
  */
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
-import { createLegacyCa, issueLegacyCertificate } from "../../test/samples/formerCertificates";
-import { decideWebhookCertificateStep } from "../installation/certificates";
-import { createWebhookCertificate } from "../installation/renewal";
-import { WEBHOOK_SERVICE_HOST } from "../installation/names";
-import { decodeSecretValue } from "../cluster/secrets";
-import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
+import { createLegacyCa, issueLegacyCertificate } from "../../test/samples/legacyCertificates";
+import { decideWebhookCertificateStep } from "../core/installation/certificates";
+import { createWebhookCertificate } from "../core/installation/renewal";
+import { WEBHOOK_SERVICE_HOST } from "../core/installation/names";
+import { decodeSecretValue } from "../core/cluster/secrets";
+import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
 import {
   hasKeyIdentifiers,
   addKeyIdentifiersToCa,
   issueCertificate,
   createCertificateAuthority,
   type CertificateKeyPair,
-} from "../cluster/certificates";
+} from "../core/cluster/certificates";
 import { listAgentCertificateNames, listServerCertificateNames } from "./names";
-import type { Secret } from "../../kube/objects";
+import type { Secret } from "../../lib/kube/objects";
 
 const DAY_MS = 86_400_000;
 const SECRETS = ["shop-ca", "shop-tls", "shop-agent"] as const;

@@ -7,10 +7,15 @@ import { parseDurationMs } from "../../api/kinds/duration";
 import { usesExternalCertificate } from "../../api/plan/effectiveOptions";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { CA_COMMON_NAME_PREFIX, resourceNames } from "../../api/kinds/names";
-import { type ReconcileContext } from "../run/context";
-import { findForeignObject, type ForeignObject } from "../../kube/foreign";
-import { ensureSecret, buildSecret, decodeSecretValue, awaitAllOrAggregateErrors } from "../cluster/secrets";
-import { formatRfc3339 } from "../../kube/time";
+import { type ReconcileContext } from "../core/run/context";
+import { findForeignObject, type ForeignObject } from "../../lib/kube/foreign";
+import {
+  ensureSecret,
+  buildSecret,
+  decodeSecretValue,
+  awaitAllOrAggregateErrors,
+} from "../core/cluster/secrets";
+import { formatRfc3339 } from "../../lib/kube/time";
 import {
   addKeyIdentifiersToCa,
   issueCertificate,
@@ -19,10 +24,10 @@ import {
   type CertificateKeyPair,
   type CertificateInfo,
   type LeafCertificateRequest,
-} from "../cluster/certificates";
-import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../cluster/authorities";
+} from "../core/cluster/certificates";
+import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../core/cluster/clientCaBundle";
 import { getRotationRequestMs, getCertificateIssuedMs, readCaTrustBundle } from "./authority";
-import { joinPemCertificates, splitPemCertificates } from "./given";
+import { joinPemCertificates, splitPemCertificates } from "./validateExternalCert";
 import { listAgentCertificateNames, splitSubjectAltNames, listServerCertificateNames } from "./names";
 import {
   CA_VALIDITY_DAYS,
@@ -31,9 +36,9 @@ import {
   findCertificateRenewalReason,
   computeValidityFromDays,
   computeValidityFromMs,
-} from "../cluster/certificateRenewal";
-import type { Secret } from "../../kube/objects";
-import { type ObservedClusterState, appendNameConflicts } from "../run/observed";
+} from "../core/cluster/certificateRenewal";
+import type { Secret } from "../../lib/kube/objects";
+import { type ObservedClusterState, appendNameConflicts } from "../core/run/observed";
 
 const LOOPBACK = "127.0.0.1";
 

@@ -1,16 +1,16 @@
 /** The reconcilers that issue and roll out the cluster's certificates. */
 import { parseDurationMs } from "../../api/kinds/duration";
 import { resourceNames } from "../../api/kinds/names";
-import { SECRET_PERMISSION } from "../cluster/secrets";
-import type { Reconciler } from "../run/reconciler";
+import { SECRET_PERMISSION } from "../core/cluster/secrets";
+import type { Reconciler } from "../core/run/reconciler";
 import {
   falseCondition,
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../run/status/facts";
+} from "../core/run/status/facts";
 import { reconcileCaRotation } from "./authority";
-import { reconcileExternalCertificate } from "./certified";
+import { reconcileExternalCertificate } from "./externalCertificate";
 import { reconcileTls } from "./reconcile";
 
 const CERT_MANAGER = "cert-manager.io/v1";

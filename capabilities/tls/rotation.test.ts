@@ -4,12 +4,12 @@
  */
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
-import { digestActiveCertificate } from "../../api/plan/inForce";
-import { OperationTestHarness } from "../../testkit/controller/playedOperations";
-import { decodeSecretValue } from "../cluster/secrets";
-import type { Secret } from "../../kube/objects";
+import { digestActiveCertificate } from "../../api/plan/activeCertificate";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
+import { decodeSecretValue } from "../core/cluster/secrets";
+import type { Secret } from "../../lib/kube/objects";
 import { CA_PROPAGATION_MS } from "./changeover";
-import { splitPemCertificates } from "./given";
+import { splitPemCertificates } from "./validateExternalCert";
 
 let w: OperationTestHarness;
 

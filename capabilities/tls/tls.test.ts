@@ -7,12 +7,12 @@ import {
   createCertificateAuthority,
   inspectCertificate,
   type CertificateKeyPair,
-} from "../cluster/certificates";
-import { buildSampleCluster } from "../../testkit/controller/fakes";
-import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
-import type { Secret } from "../../kube/objects";
+} from "../core/cluster/certificates";
+import { buildSampleCluster } from "../../test/kit/controller/fakes";
+import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
+import type { Secret } from "../../lib/kube/objects";
 import { listAgentCertificateNames, listServerCertificateNames } from "./names";
-import { findCertificateRenewalReason, computeValidityFromDays } from "../cluster/certificateRenewal";
+import { findCertificateRenewalReason, computeValidityFromDays } from "../core/cluster/certificateRenewal";
 
 const now = new Date();
 const leaf = (dnsNames: string[]) => ({ commonName: "x", dnsNames, usages: ["server", "client"] as const });

@@ -1,7 +1,7 @@
 import type { CapabilityDefinition } from "../capability";
-import { imageCatalogReconciler } from "../catalog/reconciler";
-import { configReconciler } from "../config/reconciler";
-import { rolloutReconciler } from "../rollout/reconciler";
+import { imageCatalogReconciler } from "./catalog/reconciler";
+import { configReconciler } from "./config/reconciler";
+import { rolloutReconciler } from "./rollout/reconciler";
 import { watchOwned } from "../watching";
 
 export const updatesCapability: CapabilityDefinition = {

@@ -2,7 +2,7 @@
 import { build } from "esbuild";
 import { expect, test } from "vitest";
 import { buildConsolePageDefine } from "../console/bundle";
-import { trimKubeClientPlugin } from "./loginsAlone";
+import { trimKubeClientPlugin } from "./trimKubeClient";
 
 const MAX_BUNDLE_BYTES = 2_000_000;
 
@@ -21,6 +21,6 @@ test("the plugin bundle is one file under 2 MB and excludes the controller, the 
   });
   expect(outputFiles.map(({ contents }) => contents.length < MAX_BUNDLE_BYTES)).toEqual([true]);
   const foreign =
-    /(^|\/)(capabilities|agent|agentClient|webhooks|backup|testkit)\/|node_modules\/(pepr|kubernetes-fluent-client|mysql2|express|esbuild|tr46)\//;
+    /(^|\/)(capabilities|agent|agentClient|webhooks|workloads|test\/kit)\/|node_modules\/(pepr|kubernetes-fluent-client|mysql2|express|esbuild|tr46)\//;
   expect(Object.keys(metafile.inputs).filter((path) => foreign.test(path))).toEqual([]);
 });

@@ -4,10 +4,10 @@
  */
 import { basename } from "node:path";
 import { COMPLETE_COMMAND_NAME, KUBECTL_COMPLETION_EXECUTABLE } from "./completion/scripts";
-import { KUBECTL_PLUGIN_PROGRAM } from "./frame/program";
-import { runCommandLine } from "./frame/run";
-import { createCliHost } from "./frame/world";
-import { PLUGIN_COMMANDS } from "./verbs";
+import { KUBECTL_PLUGIN_PROGRAM } from "./framework/program";
+import { runCommandLine } from "./framework/run";
+import { createCliHost } from "./framework/host";
+import { PLUGIN_COMMANDS } from "./commands";
 
 // Users cannot act on deprecation warnings from third-party libraries.
 process.noDeprecation = true;

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { loadAll } from "js-yaml";
 import { listBundleChunks } from "../../api/wire/packages";
 import { version } from "../../package.json";
-import type { KubernetesManifest } from "../../scripts/install/manifest";
-import { buildManifestsFromOutputs, type InstallBuildOutputs } from "../../scripts/manifests";
+import type { KubernetesManifest } from "../install/manifest";
+import { buildManifestsFromOutputs, type InstallBuildOutputs } from "../install/buildManifests";
 import type { InstallableRelease } from "./product";
 
 export const MANIFEST_PARTS_FILE = "parts.json";

@@ -1,5 +1,5 @@
 /** The release to install. A checkout builds it, and the npm package includes it. */
-import type { InstallOptions, KubernetesManifest } from "../../scripts/install/manifest";
+import type { InstallOptions, KubernetesManifest } from "../install/manifest";
 
 export interface InstallableRelease {
   readonly version: string;

@@ -1,7 +1,7 @@
-import { runCommandLine } from "../plugin/frame/run";
-import { createCliHost } from "../plugin/frame/world";
+import { runCommandLine } from "../plugin/framework/run";
+import { createCliHost } from "../plugin/framework/host";
 import type { InstallableRelease } from "./product";
-import { INSTALLER_PROGRAM, buildInstallerCommands } from "./verbs";
+import { INSTALLER_PROGRAM, buildInstallerCommands } from "./commands";
 
 /** Runs one `porpoise` command line and returns its exit code. */
 export function runInstallerCli(line: readonly string[], product: InstallableRelease): Promise<number> {

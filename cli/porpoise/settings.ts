@@ -1,9 +1,9 @@
 /** Installation settings. Each can be given as a flag or as an environment variable. */
 import { COMPONENT_IMAGES } from "../../api/mysql/images";
-import { createUsageError } from "../plugin/frame/failure";
-import type { FlagDefinition, FlagValues } from "../plugin/frame/switches";
-import type { InstallOptions } from "../../scripts/install/manifest";
-import { parseInstallOptions } from "../../scripts/install/options";
+import { createUsageError } from "../plugin/framework/errors";
+import type { FlagDefinition, FlagValues } from "../plugin/framework/flags";
+import type { InstallOptions } from "../install/manifest";
+import { parseInstallOptions } from "../install/options";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

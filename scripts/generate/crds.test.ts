@@ -1,5 +1,5 @@
 /**
- * Checks the conventions that every CRD schema follows. test/process/admission.test.ts tests the schemas
+ * Checks the conventions that every CRD schema follows. test/process/core/admission.test.ts tests the schemas
  * against a real API server.
  */
 import { readFileSync, readdirSync } from "node:fs";

@@ -2,8 +2,8 @@
  * Rewrites the RBAC rules in package.json from the declared permissions, one rule per line. Other text is
  * kept.
  */
-import type { OperatorRbacRules } from "../install/accounts";
-import { buildRbacRules, type RbacRule } from "../install/rules";
+import type { OperatorRbacRules } from "../../cli/install/serviceAccounts";
+import { buildRbacRules, type RbacRule } from "../../cli/install/rbacRules";
 import type { DeclaredPermissions } from "./rbac";
 
 export function updatePackageJsonRbac(text: string, { controller, admission }: DeclaredPermissions): string {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { RbacPermission } from "../../api/kinds/rights";
-import { buildRbacRules } from "../install/rules";
+import type { RbacPermission } from "../../api/kinds/permissions";
+import { buildRbacRules } from "../../cli/install/rbacRules";
 import { updatePackageJsonRbac } from "./packageRules";
 import { renderRbacPage } from "./rbac";
 

@@ -3,12 +3,12 @@
  * cluster's pods.
  */
 import type { V1Role } from "@kubernetes/client-node";
-import type { RbacPermission } from "../../api/kinds/rights";
-import { buildPodRbacObjects } from "../../capabilities/instances/access";
-import type { ClusterLocation } from "../../capabilities/run/context";
-import { groupRbacRulesByScope, PEPR_STORE_PERMISSIONS } from "../install/accounts";
-import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE, CONTROLLER_DEPLOYMENT_NAME } from "../install/manifest";
-import { buildRbacRules, type RbacRule } from "../install/rules";
+import type { RbacPermission } from "../../api/kinds/permissions";
+import { buildPodRbacObjects } from "../../capabilities/scaling/instances/podRbac";
+import type { ClusterLocation } from "../../capabilities/core/run/context";
+import { groupRbacRulesByScope, PEPR_STORE_PERMISSIONS } from "../../cli/install/serviceAccounts";
+import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE, CONTROLLER_DEPLOYMENT_NAME } from "../../cli/install/manifest";
+import { buildRbacRules, type RbacRule } from "../../cli/install/rbacRules";
 
 export interface DeclaredPermissions {
   readonly controller: readonly RbacPermission[];
@@ -79,7 +79,7 @@ page and the rules in [package.json](../package.json) that are installed: \`pepr
 \`pepr.rbacAdmission\` for admission.
 
 \`test/installation/rbac.test.ts\` runs both accounts with exactly these permissions against a real API server, and
-\`test/installation/restricted.test.ts\` adds OpenShift's checks. The tests fail if a request is denied or a permission is
+\`test/installation/openshiftRestrictions.test.ts\` adds OpenShift's checks. The tests fail if a request is denied or a permission is
 never used.
 `;
 }

@@ -1,6 +1,6 @@
 /** Lists the source files whose modification makes a build out of date. */
 import { join } from "node:path";
-import { listFilesRecursively } from "../../images/files";
+import { listFilesRecursively } from "./listFiles";
 import { CHECKOUT_ROOT } from "./directories";
 
 const MODULE_SOURCES = [
@@ -11,24 +11,12 @@ const MODULE_SOURCES = [
   "api",
   "lib",
   "webhooks",
-  "kube",
-  "agentClient",
   "capabilities",
   "crds",
 ];
 
 /** The programs in a cluster's pods depend on these paths in addition to the module's sources. */
-const POD_PROGRAM_SOURCES = [
-  "agent",
-  "workloads",
-  "scripts/images",
-  "backup",
-  "keyring",
-  "metrics",
-  "proxy",
-  "images",
-  "examples/import.sed",
-];
+const POD_PROGRAM_SOURCES = ["agent", "workloads", "scripts/images", "examples/import.sed"];
 
 const listFiles = (paths: readonly string[]): readonly string[] =>
   paths.flatMap((path) => listFilesRecursively(join(CHECKOUT_ROOT, path)));

@@ -3,12 +3,7 @@ import { execFileSync } from "node:child_process";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import {
-  renderSpdxDocument,
-  parseDebianPackageList,
-  parseNpmPackageList,
-  formatPackageUrl,
-} from "./contents";
+import { renderSpdxDocument, parseDebianPackageList, parseNpmPackageList, formatPackageUrl } from "./sbom";
 import { getReleaseFileNames, findReleaseProblems, writeReleaseChecksums } from "./check";
 
 let folder = "";

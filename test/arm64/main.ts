@@ -6,13 +6,13 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeNodejsBinary } from "../../images/node";
+import { writeNodejsBinary } from "../../scripts/images/node";
 import { getBuildCacheDir } from "../../scripts/lib/directories";
 import { unpackImageRoot } from "../../sandbox/images";
-import { UserFacingError } from "../../sandbox/run";
-import { reportScriptFailure } from "../../scripts/fail";
-import { LoopbackCluster } from "../../testkit/process/cluster";
-import { waitUntil } from "../../testkit/waits";
+import { UserFacingError } from "../../scripts/lib/run";
+import { reportScriptFailure } from "../../scripts/lib/fail";
+import { LoopbackCluster } from "../kit/process/cluster";
+import { waitUntil } from "../kit/waits";
 
 const LIMIT_MS = 1_800_000;
 /** The -P variant preserves argv[0], which mysqld uses to find its files. */

@@ -4,8 +4,8 @@
  */
 import type { ArchiverConfig } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
-import type { BackupJobProcess } from "../../testkit/process/backupJob";
-import { sleep } from "../../testkit/waits";
+import type { BackupJobProcess } from "../kit/process/backupJob";
+import { sleep } from "../kit/waits";
 import type { BackupJobPod } from "./pod";
 
 /** The restart delay is shorter than in Kubernetes. */

@@ -3,11 +3,11 @@
  * and `inject` returns a function that undoes it.
  */
 import { writeFileSync } from "node:fs";
-import type { RandomNumberSource } from "../../testkit/random";
+import type { RandomNumberSource } from "../kit/random";
 import type { UndoFault } from "../faults/faults";
 import type { FaultTestMember } from "../faults/member";
 import { setLinkUp, setLinkDown } from "../faults/network";
-import type { BackupTestbed } from "./lab";
+import type { BackupTestbed } from "./testbed";
 import type { BackupJobPod } from "./pod";
 import type { StoreFault } from "./storeProxy";
 

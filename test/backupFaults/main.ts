@@ -8,18 +8,18 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { AGENT_OVERRIDE_ENV } from "../../agent/env";
-import { bundleEntryPoint } from "../../images/bundle";
-import { POD_NODEJS_BINARY } from "../../images/node";
-import { buildGoTestTool } from "../../sandbox/build";
-import { TEST_OUTPUT_DIRECTORY } from "../../testkit/command/result";
-import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../testkit/command/setting";
-import { reportCommandFailure } from "../../testkit/command/terminal";
-import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { bundleEntryPoint } from "../../scripts/images/bundle";
+import { POD_NODEJS_BINARY } from "../../scripts/images/node";
+import { buildGoTestTool } from "../../sandbox/binaries";
+import { TEST_OUTPUT_DIRECTORY } from "../kit/command/result";
+import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../kit/command/environment";
+import { reportCommandFailure } from "../kit/command/terminal";
+import { installMysqlPackage } from "../kit/process/mysqlPackage";
 import { getIsolatedRunDirectory, runInNamespaces } from "../faults/isolate";
 import { createNetworkBridge } from "../faults/network";
 import { buildPreloadShim } from "../faults/shim";
 import { BACKUP_FAULTS, type BackupFaultName } from "./faults";
-import type { BackupTestbedSettings } from "./lab";
+import type { BackupTestbedSettings } from "./testbed";
 import { formatBackupRunTotals, formatBackupFaultTable, type BackupIncidentRecord } from "./report";
 import { runBackupFaultLane, type BackupFaultLaneSettings } from "./run";
 import { TEST_STORE_KINDS, type TestStoreKind } from "./stores";
@@ -31,7 +31,7 @@ const SUPPRESS_SDK_WARNING = { AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED:
 const BUNDLES = {
   agent: "agent/main.ts",
   supervisor: "agent/supervisor/main.ts",
-  backup: "backup/main.ts",
+  backup: "workloads/backup/main.ts",
 };
 
 function readLaneSettings(lane: number): BackupFaultLaneSettings {

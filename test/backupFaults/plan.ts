@@ -1,5 +1,5 @@
 /** Derives an incident's task, faults and timing from the run's seed and the incident number. Pure. */
-import { createSeededRandom as seeded, type RandomNumberSource } from "../../testkit/random";
+import { createSeededRandom as seeded, type RandomNumberSource } from "../kit/random";
 import { pickRandomElement } from "../faults/plan";
 import {
   BACKUP_FAULTS,

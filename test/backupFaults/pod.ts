@@ -4,8 +4,8 @@
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { startBackupJobProcess, type BackupJobProcess } from "../../testkit/process/backupJob";
-import { DISABLE_CLOUD_METADATA_ENV } from "../../testkit/stores/servers";
+import { startBackupJobProcess, type BackupJobProcess } from "../kit/process/backupJob";
+import { DISABLE_CLOUD_METADATA_ENV } from "../kit/stores/servers";
 import { createVethLink, deleteVethLink, type VethLink } from "../faults/network";
 import { listChildPids, listDescendantPids, trySendSignal, readProcessArguments } from "../faults/processes";
 import { PreloadShimControl } from "../faults/shim";

@@ -1,5 +1,5 @@
 /** Formats a run's output: a line per incident, and how often each fault was injected into each task. */
-import { formatTextTable } from "../../testkit/command/terminal";
+import { formatTextTable } from "../kit/command/terminal";
 import type { BackupFaultName, BackupTaskKind } from "./faults";
 import type { BackupIncident } from "./incident";
 import type { BackupIncidentPlan } from "./plan";

@@ -4,10 +4,10 @@
  */
 import { appendFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BinlogSegmentStore, listSegmentNumbers } from "../../backup/binlogs/pieces";
-import { listStoreObjects } from "../../backup/copy/storedBackups";
-import { formatThrownValue } from "../../testkit/errors";
-import { saveIncidentDiagnostics } from "../faults/keep";
+import { BinlogSegmentStore, listSegmentNumbers } from "../../workloads/backup/archiver/segments";
+import { listStoreObjects } from "../../workloads/backup/physical/storedBackups";
+import { formatThrownValue } from "../kit/errors";
+import { saveIncidentDiagnostics } from "../faults/diagnostics";
 import type { BackupFaultName } from "./faults";
 import {
   runBackupWithoutFaults,
@@ -16,7 +16,7 @@ import {
   runBackupIncident,
   type BackupIncident,
 } from "./incident";
-import { BackupTestbed, type BackupTestbedSettings } from "./lab";
+import { BackupTestbed, type BackupTestbedSettings } from "./testbed";
 import { planBackupIncident, type BackupIncidentPlan } from "./plan";
 import { formatBackupIncident, type BackupIncidentRecord } from "./report";
 import type { TestStoreKind } from "./stores";

@@ -2,9 +2,9 @@
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BackupStoreConfig } from "../../api/wire/backups";
-import { openBackupStore } from "../../backup/store/open";
-import type { BackupObjectStore } from "../../backup/store/store";
-import { startS3Server } from "../../testkit/stores/servers";
+import { openBackupStore } from "../../workloads/backup/store/open";
+import type { BackupObjectStore } from "../../workloads/backup/store/store";
+import { startS3Server } from "../kit/stores/servers";
 import { HARNESS_BRIDGE_IP } from "../faults/network";
 import { StoreFaultProxy, type StoreFault } from "./storeProxy";
 import { TmpfsVolume } from "./volume";

@@ -1,7 +1,7 @@
 /** Continuous writers that record the send time, acknowledgement time and GTID of each commit. */
 import type { ResultSetHeader } from "mysql2/promise";
-import type { RandomNumberSource } from "../../testkit/random";
-import { sleep } from "../../testkit/waits";
+import type { RandomNumberSource } from "../kit/random";
+import { sleep } from "../kit/waits";
 import type { FaultTestCluster } from "../faults/cluster";
 import {
   LazyClientConnection,

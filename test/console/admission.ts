@@ -1,10 +1,10 @@
 /** Runs the real admission rules for a fake API server, so that the tests see real change plans. */
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { PorpoiseResource } from "../../api/kinds/object";
-import type { KubeObject } from "../../kube/objects";
-import { KubeError } from "../../kube/port";
-import type { FakeKube } from "../../testkit/controller/fakes";
-import { runAdmissionReview } from "../../webhooks/answer";
+import type { KubeObject } from "../../lib/kube/objects";
+import { KubeError } from "../../lib/kube/port";
+import type { FakeKube } from "../kit/controller/fakes";
+import { runAdmissionReview } from "../../webhooks/decision";
 import { createReaderWithDeadline } from "../../webhooks/common/reader";
 import { createApiServerSource, type AdmissionKubeClient } from "../../webhooks/common/source";
 import { backupAdmission as backup } from "../../webhooks/mysqlbackup/admission";

@@ -4,14 +4,14 @@ import type { AddressInfo } from "node:net";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { startBrowser } from "./browser";
-import { findLowContrastTexts, findUnlabelledControls, findOverflowingElements } from "./sight";
+import { findLowContrastTexts, findUnlabelledControls, findOverflowingElements } from "./layoutChecks";
 import {
   allowOnlyClusterReads,
   loadTenantPermissions,
   openConsoleSession,
   type BrowserDisplayOptions,
   type ConsoleBrowserSession,
-} from "./visit";
+} from "./session";
 
 let browser: Browser;
 beforeAll(async () => {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startBrowser } from "./browser";
-import { openConsoleSession, type BrowserDisplayOptions, type ConsoleBrowserSession } from "./visit";
+import { openConsoleSession, type BrowserDisplayOptions, type ConsoleBrowserSession } from "./session";
 
 const ROOT = join(__dirname, "..", "..");
 const FOLDER = process.env["PICTURES"] ? join(ROOT, "docs", "console") : join(ROOT, "out", "console");

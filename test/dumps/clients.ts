@@ -3,7 +3,7 @@ import { join } from "node:path";
 import {
   IS_TESTING_SHIPPED_SERIES,
   buildMysqlProgramCommand as getSeriesCommand,
-} from "../../testkit/process/mysqlPackage";
+} from "../kit/process/mysqlPackage";
 import { ensureDumpChroot } from "./servers";
 
 /** Returns the executable and leading arguments of each client. */

@@ -8,7 +8,7 @@
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { readDatabaseContents } from "./contents";
-import { installLegacyMysqlVersions } from "./older";
+import { installLegacyMysqlVersions } from "./legacyMysql";
 import {
   buildMariadbServerCommands,
   buildMysqlServerCommands,

@@ -7,10 +7,10 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
-import { UNUSED_DEBIAN_PATHS, extractDebianRoot, type DebianRootSpec } from "../../images/debian";
-import { runHostCommand } from "../../sandbox/run";
-import { waitUntil } from "../../testkit/waits";
-import { TEST_CACHE_DIRECTORY } from "../../testkit/process/mysqlPackage";
+import { UNUSED_DEBIAN_PATHS, extractDebianRoot, type DebianRootSpec } from "../../scripts/images/debian";
+import { runHostCommand } from "../../scripts/lib/run";
+import { waitUntil } from "../kit/waits";
+import { TEST_CACHE_DIRECTORY } from "../kit/process/mysqlPackage";
 
 const TOOLS = ["bash", "coreutils", "dash", "grep", "hostname", "sed"];
 

@@ -4,8 +4,8 @@
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { runHostCommand } from "../../sandbox/run";
-import { LOOPBACK_PORTS, type LoopbackCluster } from "../../testkit/process/cluster";
+import { runHostCommand } from "../../scripts/lib/run";
+import { LOOPBACK_PORTS, type LoopbackCluster } from "../kit/process/cluster";
 import { ensureDumpChroot } from "./servers";
 
 const CHECKOUT = join(__dirname, "..", "..");

@@ -2,18 +2,13 @@
 import type { RowDataPacket } from "mysql2/promise";
 import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../api/kinds/names";
-import type { KubeObject } from "../../kube/objects";
+import type { KubeObject } from "../../lib/kube/objects";
 import { applyManifests } from "../../sandbox/kube";
-import { readApplicationCredentials, connectWithCredentials } from "../../testkit/clients/access";
-import {
-  getSandboxKubeClient,
-  readCluster,
-  readInstancePods,
-  type ClusterRef,
-} from "../../testkit/cluster/read";
-import { waitFor } from "../../testkit/waits";
+import { readApplicationCredentials, connectWithCredentials } from "../kit/clients/access";
+import { getSandboxKubeClient, readCluster, readInstancePods, type ClusterRef } from "../kit/cluster/read";
+import { waitFor } from "../kit/waits";
 import { readPrimaryStatus } from "./members";
-import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./shop";
+import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
 /** Time to clone, verify and store a small server on two busy cores. */
 const BACKUP_TIMEOUT_MS = 300_000;

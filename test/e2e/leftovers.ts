@@ -1,8 +1,8 @@
 /** The objects of a cluster in Kubernetes, and what remains of them after its deletion. */
-import type { ClusterRef } from "../../testkit/cluster/read";
-import { waitFor } from "../../testkit/waits";
+import type { ClusterRef } from "../kit/cluster/read";
+import { waitFor } from "../kit/waits";
 import { kubectl } from "../../sandbox/kube";
-import { HEALTHY_TIMEOUT_MS } from "./shop";
+import { HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
 const OWNED =
   "pods,statefulsets,deployments,services,endpointslices,secrets,configmaps,poddisruptionbudgets,networkpolicies,serviceaccounts,roles,rolebindings";

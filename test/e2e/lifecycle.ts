@@ -5,20 +5,16 @@
 import { expect } from "vitest";
 import { resourceNames } from "../../api/kinds/names";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { readSecret } from "../../testkit/cluster/read";
-import { deleteCluster } from "../../testkit/cluster/create";
-import {
-  isDataConsistent,
-  checkDataConsistency,
-  formatConsistencyReport,
-} from "../../testkit/clients/verdict";
-import type { ClusterStateSnapshot } from "../../testkit/cluster/view";
-import { waitFor } from "../../testkit/waits";
-import { WriteLoadGenerator } from "../../testkit/clients/writers";
+import { readSecret } from "../kit/cluster/read";
+import { deleteCluster } from "../kit/cluster/create";
+import { isDataConsistent, checkDataConsistency, formatConsistencyReport } from "../kit/clients/consistency";
+import type { ClusterStateSnapshot } from "../kit/cluster/snapshot";
+import { waitFor } from "../kit/waits";
+import { WriteLoadGenerator } from "../kit/clients/writers";
 import { kubectl } from "../../sandbox/kube";
 import { waitForRemainingObjects, listClusterClaims } from "./leftovers";
 import { listInstanceNames, patchClusterSpec } from "./members";
-import { createSharedCluster, E2E_NAMESPACE, SHOP_CLUSTER, ensureHealthyCluster } from "./shop";
+import { createSharedCluster, E2E_NAMESPACE, SHOP_CLUSTER, ensureHealthyCluster } from "./sharedCluster";
 
 const ROWS = 20;
 

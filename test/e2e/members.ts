@@ -6,14 +6,14 @@ import {
   readInstancePods,
   readSecret,
   type ClusterRef,
-} from "../../testkit/cluster/read";
-import { findWritablePrimary } from "../../testkit/cluster/view";
-import { waitFor } from "../../testkit/waits";
+} from "../kit/cluster/read";
+import { findWritablePrimary } from "../kit/cluster/snapshot";
+import { waitFor } from "../kit/waits";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { buildInstanceHostname, getInstanceName, resourceNames } from "../../api/kinds/names";
-import { HttpAgentClient } from "../../agentClient/agents";
+import { HttpAgentClient } from "../../lib/agentClient/client";
 import { kubectl } from "../../sandbox/kube";
-import { HEALTHY_TIMEOUT_MS } from "./shop";
+import { HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
 export const listInstanceNames = ({ name }: ClusterRef, count: number): string[] =>
   Array.from({ length: count }, (_, n) => resourceNames.instance(name, n));

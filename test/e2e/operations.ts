@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import { waitFor } from "../../testkit/waits";
+import { waitFor } from "../kit/waits";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { applyManifests, kubectl, kubectlJson } from "../../sandbox/kube";
-import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./shop";
+import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
 export const readOperation = (name: string): Promise<MySQLOperation> =>
   kubectlJson<MySQLOperation>(["-n", E2E_NAMESPACE, "get", "mysqloperation", name]);

@@ -5,14 +5,14 @@
 import { existsSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { deleteNamespace, ensureNamespace } from "../../testkit/cluster/create";
-import { ensureInstalledInSandbox } from "../../testkit/cluster/install";
-import { runTimedStep } from "../../testkit/command/terminal";
+import { deleteNamespace, ensureNamespace } from "../kit/cluster/create";
+import { ensureInstalledInSandbox } from "../kit/cluster/install";
+import { runTimedStep } from "../kit/command/terminal";
 import { kubectl } from "../../sandbox/kube";
 import { withFileLock, readLockHolder, isLockHolderAlive } from "../../sandbox/lock";
-import { FAILURE_DIAGNOSTICS_DIR } from "./evidence";
-import { clearWriteGaps, saveWriteGapResults } from "./gaps";
-import { E2E_NAMESPACE } from "./shop";
+import { FAILURE_DIAGNOSTICS_DIR } from "./diagnostics";
+import { clearWriteGaps, saveWriteGapResults } from "./writeGapResults";
+import { E2E_NAMESPACE } from "./sharedCluster";
 
 const LOCK_FILE = join(tmpdir(), "porpoise-e2e.lock");
 

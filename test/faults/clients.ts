@@ -3,8 +3,8 @@
  * linearizability.
  */
 import type { ResultSetHeader, RowDataPacket } from "mysql2/promise";
-import type { RandomNumberSource } from "../../testkit/random";
-import { sleep } from "../../testkit/waits";
+import type { RandomNumberSource } from "../kit/random";
+import { sleep } from "../kit/waits";
 import type { FaultTestCluster } from "./cluster";
 import {
   statementHadNoEffect,
@@ -14,7 +14,7 @@ import {
 } from "./endpoint";
 import type { HistoryOperation } from "./history";
 import type { LoadTargetServer } from "./loads";
-import { formatThrownValue } from "../../testkit/errors";
+import { formatThrownValue } from "../kit/errors";
 
 export const CLIENT_SCHEMA_SQL = [
   "CREATE TABLE IF NOT EXISTS app.ids (incident INT, writer INT, seq INT, server INT, PRIMARY KEY (incident, writer, seq))",

@@ -1,7 +1,7 @@
 /** Runs host commands and polls for conditions. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { sleep } from "../../testkit/waits";
+import { sleep } from "../kit/waits";
 
 const execute = promisify(execFile);
 

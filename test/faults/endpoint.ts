@@ -8,7 +8,7 @@
 import type { Connection } from "mysql2/promise";
 import type { FaultTestCluster } from "./cluster";
 import type { FaultTestMember } from "./member";
-import { formatThrownValue } from "../../testkit/errors";
+import { formatThrownValue } from "../kit/errors";
 
 export type PrimaryDiscoveryMethod = "agents" | "published";
 

@@ -1,13 +1,13 @@
 /** The faults that the harness injects. A fault is in effect when its promise resolves. */
-import { sleep } from "../../testkit/waits";
-import type { RandomNumberSource } from "../../testkit/random";
+import { sleep } from "../kit/waits";
+import type { RandomNumberSource } from "../kit/random";
 import { MYSQL_PORT } from "../../api/wire/agent";
-import { BinlogClient, buildBinlogAccountStatements } from "../../testkit/clients/binlogClient";
+import { BinlogClient, buildBinlogAccountStatements } from "../kit/clients/binlogClient";
 import type { FaultTestCluster } from "./cluster";
 import { waitUntil } from "./command";
 import type { FaultTestMember } from "./member";
 import type { MysqlPodProcess } from "../../sandbox/faults";
-import type { FaultName as AnyFaultName } from "../../testkit/faults/names";
+import type { FaultName as AnyFaultName } from "../kit/faults/names";
 import { partitionFromPeers, healPartition, setLinkUp, setLinkDown } from "./network";
 
 /** The target and duration of a fault. */

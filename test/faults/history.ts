@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { TEST_CACHE_DIRECTORY } from "../../testkit/process/mysqlPackage";
+import { TEST_CACHE_DIRECTORY } from "../kit/process/mysqlPackage";
 
 /** The field names match those in checker/main.go. */
 export interface HistoryOperation {

@@ -4,8 +4,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { createSeededRandom as seeded } from "../../testkit/random";
-import { sleep } from "../../testkit/waits";
+import { createSeededRandom as seeded } from "../kit/random";
+import { sleep } from "../kit/waits";
 import { IncidentClients, appendFinalReads } from "./clients";
 import type { FaultTestCluster } from "./cluster";
 import { waitUntil } from "./command";
@@ -13,7 +13,7 @@ import { CLUSTER_FAULTS, NO_UNDO_NEEDED, TOLERATED_FOLLOWER_FAULTS, type UndoFau
 import { checkLinearizability, type LinearizabilityResult } from "./history";
 import { LOST_TRANSACTION_SUFFIX, BACKGROUND_LOADS, type BackgroundLoad } from "./loads";
 import type { FaultTestMember } from "./member";
-import { countDiscardedTransactions, excludeLostWrites } from "./lost";
+import { countDiscardedTransactions, excludeLostWrites } from "./dataLoss";
 import {
   faultAppliesToMember,
   pickRandomElement,
@@ -23,7 +23,7 @@ import {
 } from "./plan";
 import { readMemberSnapshots, checkDataConsistency, type AcknowledgedWrites } from "./verdict";
 import { LeadershipMonitor } from "./watch";
-import { formatThrownValue } from "../../testkit/errors";
+import { formatThrownValue } from "../kit/errors";
 
 export interface FaultIncidentOptions {
   readonly checker: string;

@@ -9,7 +9,7 @@ import {
   PUBLISHED_RESULTS_DIRECTORY,
   describeHostMachine,
   type BenchmarkResultRow,
-} from "../../testkit/command/result";
+} from "../kit/command/result";
 import type { FaultIncidentResult } from "./incident";
 import type { FaultIncidentPlan } from "./plan";
 import { describeIncidentFaults, summariseIncidentTimings, type IncidentTimings } from "./report";

@@ -4,7 +4,7 @@
 import type { Connection } from "mysql2/promise";
 import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
 import { waitUntil } from "./command";
-import { sleep } from "../../testkit/waits";
+import { sleep } from "../kit/waits";
 
 /** No fault has been injected yet, so a slow server is only short of CPU. */
 const CONNECT_MS = 5_000;

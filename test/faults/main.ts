@@ -5,17 +5,17 @@
  * out/faults-failure/. The arguments `ci` and `ci group` select the faults that `make test` runs.
  */
 import { join } from "node:path";
-import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../testkit/command/setting";
+import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../kit/command/environment";
 import { POD_ENV } from "../../api/wire/paths";
-import { reportCommandFailure } from "../../testkit/command/terminal";
-import { bundleEntryPoint } from "../../images/bundle";
-import { compileHolderLibrary } from "../../images/holder";
-import { POD_NODEJS_BINARY } from "../../images/node";
+import { reportCommandFailure } from "../kit/command/terminal";
+import { bundleEntryPoint } from "../../scripts/images/bundle";
+import { compileHolderLibrary } from "../../scripts/images/holder";
+import { POD_NODEJS_BINARY } from "../../scripts/images/node";
 import { runInNamespaces, getIsolatedRunDirectory } from "./isolate";
 import { createNetworkBridge } from "./network";
-import { buildCiFaultCampaign, readFaultCampaign } from "./runs";
+import { buildCiFaultCampaign, readFaultCampaign } from "./campaign";
 import { runFaultCampaign } from "./run";
-import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { installMysqlPackage } from "../kit/process/mysqlPackage";
 import { buildPreloadShim } from "./shim";
 import { buildLinearizabilityChecker } from "./history";
 import type { FaultHarnessSettings } from "./cluster";
@@ -68,7 +68,7 @@ async function main(): Promise<void> {
 }
 
 /**
- * Builds the bundles like images/bundle.ts, but in the run's directory, because other builds may use dist/.
+ * Builds the bundles like scripts/images/bundle.ts, but in the run's directory, because other builds may use dist/.
  */
 async function buildBundles(directory: string): Promise<void> {
   const entries = { agent: "agent/main.ts", supervisor: "agent/supervisor/main.ts" };

@@ -19,7 +19,7 @@ import { createConnection, type Connection } from "mysql2/promise";
 import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { MysqlPodProcess } from "../../sandbox/faults";
-import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
+import { TEST_MYSQL_ACCOUNTS } from "../kit/process/cluster";
 import { runHostCommand, waitUntil } from "./command";
 import type { VethLink } from "./network";
 import { listChildPids, listDescendantPids, trySendSignal, readProcessArguments } from "./processes";

@@ -8,7 +8,7 @@ import {
 } from "./faults";
 import { BACKGROUND_LOADS } from "./loads";
 import { faultAppliesToMember, planFaultIncidents } from "./plan";
-import { buildCiFaultCampaign, readFaultCampaign } from "./runs";
+import { buildCiFaultCampaign, readFaultCampaign } from "./campaign";
 
 test("fault plans are determined by the seed, and a shorter plan is a prefix of a longer one", () => {
   const once = planFaultIncidents({ seed: 7, count: 30, members: 3 });

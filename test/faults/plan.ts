@@ -1,5 +1,5 @@
 /** Derives a run's faults, their targets and their timing from its seed. Pure. */
-import { createSeededRandom as seeded, type RandomNumberSource } from "../../testkit/random";
+import { createSeededRandom as seeded, type RandomNumberSource } from "../kit/random";
 import {
   CLUSTER_FAULTS,
   FAULTS_REQUIRING_MYSQLD,

@@ -1,10 +1,6 @@
 /** Formats and writes the results of a fault run. */
-import {
-  summariseMeasurements,
-  writeBenchmarkResult,
-  type BenchmarkResultRow,
-} from "../../testkit/command/result";
-import { formatTextTable } from "../../testkit/command/terminal";
+import { summariseMeasurements, writeBenchmarkResult, type BenchmarkResultRow } from "../kit/command/result";
+import { formatTextTable } from "../kit/command/terminal";
 import type { FaultIncidentResult } from "./incident";
 import type { PlannedFault } from "./plan";
 

@@ -1,16 +1,16 @@
 /** Runs the incidents of all clusters, and saves diagnostics on failure. */
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describeCurrentCommit, TEST_OUTPUT_DIRECTORY } from "../../testkit/command/result";
+import { describeCurrentCommit, TEST_OUTPUT_DIRECTORY } from "../kit/command/result";
 import { KEYS_PER_INCIDENT, CLIENT_SCHEMA_SQL } from "./clients";
 import { FaultTestCluster, type FaultHarnessSettings } from "./cluster";
 import { waitUntil } from "./command";
 import { UnfinishedIncidentError, runFaultIncident, type FaultIncidentResult } from "./incident";
-import { saveIncidentDiagnostics } from "./keep";
+import { saveIncidentDiagnostics } from "./diagnostics";
 import { LOAD_SCHEMA_SQL } from "./loads";
 import { buildFaultLedgerEntry, appendToFaultLedger, buildUnfinishedLedgerEntry } from "./ledger";
 import { reportFaultRun, formatFaultRunHeader, formatIncidentLine, serialiseIncident } from "./report";
-import { formatClusterShape, type ClusterFaultRun, type FaultCampaign } from "./runs";
+import { formatClusterShape, type ClusterFaultRun, type FaultCampaign } from "./campaign";
 import type { AcknowledgedWrites } from "./verdict";
 
 /** The IDs written in this many previous incidents must still be present. */

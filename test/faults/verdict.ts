@@ -2,7 +2,7 @@
 import { containsGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import type { FaultTestCluster } from "./cluster";
 import { waitUntil } from "./command";
-import { sleep } from "../../testkit/waits";
+import { sleep } from "../kit/waits";
 import type { FaultTestMember } from "./member";
 
 export interface MemberDataSnapshot {

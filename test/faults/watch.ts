@@ -3,7 +3,7 @@
  */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { FaultTestCluster } from "./cluster";
-import { sleep } from "../../testkit/waits";
+import { sleep } from "../kit/waits";
 
 /**
  * A status response, with the monotonic times in milliseconds of request (`askedAt`) and receipt (`hadAt`).

@@ -2,11 +2,11 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { parseCpuAndMemory } from "../../cli/porpoise/quickstart/capacity";
 import { version } from "../../package.json";
-import { LOCAL_IMAGE_NAMES } from "../../images/names";
+import { LOCAL_IMAGE_NAMES } from "../../scripts/images/names";
 import { getSandboxPaths } from "../../sandbox/config";
 import { applyManifests, kubectl } from "../../sandbox/kube";
-import { tearDownSandbox, startSandbox } from "../../sandbox/up";
-import { readDocCommands } from "../samples/page";
+import { tearDownSandbox, startSandbox } from "../../sandbox/lifecycle";
+import { readDocCommands } from "../samples/docCommands";
 import { FreshWorkstation } from "./workstation";
 
 const user = new FreshWorkstation(getSandboxPaths());

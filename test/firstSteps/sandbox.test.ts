@@ -4,8 +4,8 @@
  */
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { hasMicromamba } from "../../sandbox/conda";
-import { tearDownSandbox } from "../../sandbox/up";
-import { readDocCommands } from "../samples/page";
+import { tearDownSandbox } from "../../sandbox/lifecycle";
+import { readDocCommands } from "../samples/docCommands";
 import { FreshWorkstation } from "./workstation";
 
 beforeAll(() => tearDownSandbox());

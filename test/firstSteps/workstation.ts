@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
-import { runHostCommand } from "../../sandbox/run";
-import { getPathWithoutNodeModules } from "../../testkit/systemPath";
+import { runHostCommand } from "../../scripts/lib/run";
+import { getPathWithoutNodeModules } from "../kit/systemPath";
 
 export class FreshWorkstation {
   private readonly root = mkdtempSync(join(tmpdir(), "porpoise-user-"));

@@ -6,7 +6,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
-import { createSeededRandom } from "../../testkit/random";
+import { createSeededRandom } from "../kit/random";
 import { FUZZ_TARGETS } from "./targets";
 import type { FuzzWorkerOptions, FuzzTargetResult } from "./worker";
 

@@ -1,5 +1,5 @@
 /** Corrupts samples in realistic ways: bit flips, truncation, repeated sections and out-of-range numbers. */
-import type { RandomNumberSource } from "../../testkit/random";
+import type { RandomNumberSource } from "../kit/random";
 
 /** Tokens that often break parsers. */
 const EDGE_CASE_TOKENS = [

@@ -14,7 +14,7 @@ import { SlowLogParser } from "../../agent/logs/slowLog";
 import { parsePeerFrame } from "../../agent/peers/frames";
 import { parseRaftMessage } from "../../agent/raftTopology/messages";
 import { step } from "../../agent/raft";
-import { parseAccountsReport, parseMemberStatusResponse } from "../../agentClient/agentAnswers";
+import { parseAccountsReport, parseMemberStatusResponse } from "../../lib/agentClient/parseResponses";
 import { formatAgentStateRecord, parseAgentStateRecord } from "../../agent/store/record";
 import { CLUSTER_INTENT_SCHEMA } from "../../api/wire/intent";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
@@ -30,16 +30,16 @@ import {
   unionGtidSets,
 } from "../../api/mysql/gtid";
 import { canonicaliseQuantity, parseQuantityNanos, parseMysqlSize } from "../../api/kinds/quantity";
-import { BinlogEventReader } from "../../backup/binlogs/events";
-import { parseDumpManifest } from "../../backup/catalog/dump";
-import { parseBackupManifest } from "../../backup/catalog/manifest";
-import { parseSegmentManifest, parseArchiveCheckpoint } from "../../backup/catalog/piece";
-import { decodeSqlFile } from "../../backup/dump/sqlText";
-import { parseTimestampMicros } from "../../backup/replay/moment";
-import { readBinlogTransactions } from "../../backup/replay/transactions";
-import { formatKeyring, parseKeyring, ensureServerKeys } from "../../keyring/keys";
-import { parseSealedKeyring } from "../../keyring/sealed";
-import type { RandomNumberSource } from "../../testkit/random";
+import { BinlogEventReader } from "../../workloads/backup/archiver/events";
+import { parseDumpManifest } from "../../workloads/backup/catalog/dump";
+import { parseBackupManifest } from "../../workloads/backup/catalog/manifest";
+import { parseSegmentManifest, parseArchiveCheckpoint } from "../../workloads/backup/catalog/segment";
+import { decodeSqlFile } from "../../workloads/backup/dump/sqlText";
+import { parseTimestampMicros } from "../../workloads/backup/replay/timestamp";
+import { readBinlogTransactions } from "../../workloads/backup/replay/transactions";
+import { formatKeyring, parseKeyring, ensureServerKeys } from "../../lib/keyring/keys";
+import { parseSealedKeyring } from "../../lib/keyring/sealed";
+import type { RandomNumberSource } from "../kit/random";
 import {
   sampleFollowerRole,
   RAFT_STEP_INPUT as now,
@@ -48,7 +48,7 @@ import {
   sampleRaftState,
 } from "../samples/raft";
 import { mutateSampleBytes, mutateSampleJson } from "./mutate";
-import * as samples from "./samples";
+import * as samples from "./corpus";
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
 
 export interface FuzzTarget {

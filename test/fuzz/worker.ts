@@ -3,7 +3,7 @@
  * worker and report its input.
  */
 import { parentPort, workerData } from "node:worker_threads";
-import { createSeededRandom } from "../../testkit/random";
+import { createSeededRandom } from "../kit/random";
 import { assertDescriptiveError, FUZZ_TARGETS, type FuzzTarget } from "./targets";
 
 export interface FuzzWorkerOptions {

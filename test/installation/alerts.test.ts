@@ -1,29 +1,29 @@
 /**
  * Triggers each controller and admission alert through its real cause. Both run as installed, against a real
  * API server behind a proxy that simulates overload, slow third-party webhooks and faulty gateways.
- * test/process/long/causes.test.ts and its neighbours cover the cluster alerts.
+ * test/process/long/monitoring/operatorAlerts.test.ts and its neighbours cover the cluster alerts.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import config from "../../package.json";
 import { API_VERSION } from "../../api/kinds/names";
-import { issueCertificate } from "../../capabilities/cluster/certificates";
-import type { HttpKubeClient } from "../../kube/client";
-import type { KubeObject } from "../../kube/objects";
+import { issueCertificate } from "../../capabilities/core/cluster/certificates";
+import type { HttpKubeClient } from "../../lib/kube/client";
+import type { KubeObject } from "../../lib/kube/objects";
 import { getPkiFilePaths } from "../../sandbox/pki";
-import { buildOperatorRbac } from "../../scripts/install/accounts";
-import { parseInstallOptions } from "../../scripts/install/options";
-import { buildInstallManifests } from "../../scripts/manifests";
-import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import { buildOperatorRbac } from "../../cli/install/serviceAccounts";
+import { parseInstallOptions } from "../../cli/install/options";
+import { buildInstallManifests } from "../../cli/install/buildManifests";
+import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
 import {
   installCrds,
   createKubeClientFromFile,
   startApiServer,
   type TestApiServer,
-} from "../../testkit/apiserver/start";
-import { AlertTestHarness, type AlertTrigger } from "../../testkit/monitoring/trial";
-import { sleep } from "../../testkit/waits";
-import { ChaosProxy } from "../chaos/proxy";
+} from "../kit/apiserver/start";
+import { AlertTestHarness, type AlertTrigger } from "../kit/monitoring/alertHarness";
+import { sleep } from "../kit/waits";
+import { ChaosProxy } from "../chaos/chaosProxy";
 import { readSamplePeprBuild } from "../samples/peprBuild";
 
 const SETUP_MS = 600_000;

@@ -3,23 +3,23 @@ import { readFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { KubeObject } from "../../kube/objects";
+import type { KubeObject } from "../../lib/kube/objects";
 import config from "../../package.json";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
-import { writeFileWithParents, runHostCommand } from "../../sandbox/run";
+import { writeFileWithParents, runHostCommand } from "../../scripts/lib/run";
 import { diagnoseWebhooks } from "../../cli/porpoise/installation/doctor";
-import { parseInstallOptions } from "../../scripts/install/options";
-import { buildInstallManifests } from "../../scripts/manifests";
-import { findFreePorts } from "../../testkit/apiserver/children";
-import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import { parseInstallOptions } from "../../cli/install/options";
+import { buildInstallManifests } from "../../cli/install/buildManifests";
+import { findFreePorts } from "../kit/apiserver/backgroundProcess";
+import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
 import {
   installCrds,
   runKubectlWithConfig,
   createKubeClientFromFile,
   startApiServer,
   type TestApiServer,
-} from "../../testkit/apiserver/start";
-import { createTestCa } from "../../testkit/certificates";
+} from "../kit/apiserver/start";
+import { createTestCa } from "../kit/certificates";
 import { readSamplePeprBuild } from "../samples/peprBuild";
 
 let api: TestApiServer;

@@ -8,26 +8,26 @@ import config from "../../package.json";
 import { CLEANUP_FINALIZER, LABEL } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
-import { TestInstallation } from "../../testkit/apiserver/installation";
-import type { KubeObject } from "../../kube/objects";
-import type { AccountResource } from "../../capabilities/users/kind";
-import { buildOperatorRbac, groupRbacRulesByScope } from "../../scripts/install/accounts";
-import type { RbacRule } from "../../scripts/install/rules";
-import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import { TestInstallation } from "../kit/apiserver/installation";
+import type { KubeObject } from "../../lib/kube/objects";
+import type { AccountResource } from "../../capabilities/accounts/users/resources";
+import { buildOperatorRbac, groupRbacRulesByScope } from "../../cli/install/serviceAccounts";
+import type { RbacRule } from "../../cli/install/rbacRules";
+import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
 import {
   installCrds,
   runKubectlWithConfig,
   startApiServer,
   type TestApiServer,
   type AuditEvent,
-} from "../../testkit/apiserver/start";
-import { WEBHOOK_REJECTION_CASES } from "../samples/admission/byWebhook";
-import { buildFixtureManifest, buildFixtureApiPath, type AdmissionCase } from "../samples/admission/things";
-import { ADMISSION_WARNING_CASES } from "../samples/admission/warned";
-import { createApiRequestSender, type SendApiServerRequest } from "../samples/ask";
-import { waitUntil } from "../../testkit/waits";
-import { exerciseBackupLifecycle } from "./backups";
-import { UNEXERCISED_PERMISSIONS } from "./heldRights";
+} from "../kit/apiserver/start";
+import { WEBHOOK_REJECTION_CASES } from "../samples/admission/webhookCases";
+import { buildFixtureManifest, buildFixtureApiPath, type AdmissionCase } from "../samples/admission/fixtures";
+import { ADMISSION_WARNING_CASES } from "../samples/admission/warningCases";
+import { createApiRequestSender, type SendApiServerRequest } from "../samples/apiRequest";
+import { waitUntil } from "../kit/waits";
+import { exerciseBackupLifecycle } from "./backupLifecycle";
+import { UNEXERCISED_PERMISSIONS } from "./unexercisedPermissions";
 
 /** Generous enough for two busy cores. */
 const TIMEOUT_MS = 150_000;

@@ -1,22 +1,22 @@
 /**
- * While admission is down, requests that are exempt from it succeed (scripts/install/webhooks.ts) and all
+ * While admission is down, requests that are exempt from it succeed (cli/install/webhooks.ts) and all
  * others fail. The test uses a real API server with the installed webhook configurations.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
-import type { HttpKubeClient } from "../../kube/client";
-import type { KubeObject } from "../../kube/objects";
-import { parseInstallOptions } from "../../scripts/install/options";
-import { buildInstallManifests } from "../../scripts/manifests";
+import type { HttpKubeClient } from "../../lib/kube/client";
+import type { KubeObject } from "../../lib/kube/objects";
+import { parseInstallOptions } from "../../cli/install/options";
+import { buildInstallManifests } from "../../cli/install/buildManifests";
 import config from "../../package.json";
-import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
 import {
   installCrds,
   createKubeClientFromFile,
   runKubectlWithConfig,
   startApiServer,
   type TestApiServer,
-} from "../../testkit/apiserver/start";
+} from "../kit/apiserver/start";
 import { readSamplePeprBuild } from "../samples/peprBuild";
 
 let api: TestApiServer;

@@ -1,5 +1,5 @@
 /** Converts the planned and the observed effects of a change to one format for comparison. */
-import { PRE_UPGRADE_FLUSH_OPTIONS } from "../../capabilities/cluster/cleanStop";
+import { PRE_UPGRADE_FLUSH_OPTIONS } from "../../capabilities/core/cluster/cleanShutdown";
 import type { ClusterIntent } from "../../api/wire/intent";
 import { applyClusterDefaults, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../api/kinds/names";
@@ -7,9 +7,9 @@ import { canonicaliseQuantity } from "../../api/kinds/quantity";
 import { resolveComponentImage } from "../../api/mysql/images";
 import { computeChangePlan, type ChangePlanStep } from "../../api/plan/plan";
 import { buildUpdatePlanInput } from "../../api/plan/state";
-import type { DefaultedCluster } from "../../capabilities/cluster/cluster";
-import { SAMPLE_CONTROLLER_SETTINGS } from "../../testkit/controller/fakes";
-import { ConvergingClusterSimulation } from "./settledCluster";
+import type { DefaultedCluster } from "../../capabilities/core/cluster/cluster";
+import { SAMPLE_CONTROLLER_SETTINGS } from "../kit/controller/fakes";
+import { ConvergingClusterSimulation } from "./simulatedCluster";
 
 export interface ChangeEffects {
   /**

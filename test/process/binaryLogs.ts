@@ -4,8 +4,8 @@ import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { RaftEvent } from "../../agent/raft/types";
-import type { LabMember } from "./mysqld";
-import { buildMysqlProgramCommand } from "../../testkit/process/mysqlPackage";
+import type { LabMember } from "./mysqldLab";
+import { buildMysqlProgramCommand } from "../kit/process/mysqlPackage";
 
 /** Returns the last file in the member's binary log index. */
 export async function readLastBinlogName(member: LabMember): Promise<string> {

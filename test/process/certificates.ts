@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { issueCertificate } from "../../capabilities/cluster/certificates";
+import { issueCertificate } from "../../capabilities/core/cluster/certificates";
 
 /** Creates `<directory>/{ca.crt,tls.crt,tls.key}`. */
 export function createLoopbackCertificates(directory: string, addresses: readonly string[]): void {

@@ -1,5 +1,5 @@
 /** Compares the members' data (I10) while none of them is writing. */
-import { waitUntil } from "../../testkit/waits";
+import { waitUntil } from "../kit/waits";
 
 type Rows = readonly Record<string, unknown>[];
 

@@ -5,11 +5,11 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runHostCommand } from "../../sandbox/run";
-import { fetchMavenJar, prepareDebianChroot } from "../../testkit/applications/packages";
-import { setUpPhp } from "../../testkit/applications/php";
-import type { ApplicationLogin } from "../../testkit/applications/target";
-import { waitUntil } from "../../testkit/waits";
+import { runHostCommand } from "../../scripts/lib/run";
+import { fetchMavenJar, prepareDebianChroot } from "../kit/applications/packages";
+import { setUpPhp } from "../kit/applications/php";
+import type { ApplicationLogin } from "../kit/applications/target";
+import { waitUntil } from "../kit/waits";
 
 const ROOT = join(__dirname, "../..");
 const PROGRAMS = join(__dirname, "long/drivers");

@@ -1,7 +1,7 @@
 /** Drives lab members through their first term, which is the starting point of most tests. */
 import type { MysqldAction } from "../../agent/raft/types";
-import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, type LabMember } from "./mysqld";
-import { waitUntil } from "../../testkit/waits";
+import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, type LabMember } from "./mysqldLab";
+import { waitUntil } from "../kit/waits";
 
 /** The root, application, link, replication and system accounts. */
 const BUILT_IN_ACCOUNT_COUNT = 5;

@@ -5,9 +5,9 @@ import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { DesiredDatabase } from "../../api/wire/users";
 import { hashMysqlPassword } from "../../api/mysql/passwordHash";
 import { buildRestoreUserGrants } from "../../capabilities/backup/restores/loginGrants";
-import type { LoopbackCluster } from "../../testkit/process/cluster";
-import { TESTED_MYSQL_SERIES } from "../../testkit/process/mysqlPackage";
-import { waitUntil } from "../../testkit/waits";
+import type { LoopbackCluster } from "../kit/process/cluster";
+import { TESTED_MYSQL_SERIES } from "../kit/process/mysqlPackage";
+import { waitUntil } from "../kit/waits";
 
 const LIMITS = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
 const LOGIN = { username: "restore-1", password: "Restore-1" };

@@ -1,2 +1,2 @@
 /** Global setup: installs mysqld and its dependencies before the first test file runs. */
-export { installMysqlPackage as setup } from "../../testkit/process/mysqlPackage";
+export { installMysqlPackage as setup } from "../kit/process/mysqlPackage";

@@ -1,13 +1,13 @@
 /** Two replicating clusters with real agents, mysqld processes and links. The test acts as the controller. */
-import { parseSiteResponse } from "../../agentClient/agentAnswers";
+import { parseSiteResponse } from "../../lib/agentClient/parseResponses";
 import type { SourceClusterIntent, WriterRoleRequest, SiteReplicationStatus } from "../../api/wire/site";
-import type { SitePrimaryClient } from "../../capabilities/run/otherCluster";
-import { switchOverSites } from "../../capabilities/sites/handOver";
-import { LoopbackService } from "../../testkit/applications/service";
-import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../testkit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../testkit/process/options";
-import { startLinkBetweenClusters } from "../../testkit/process/siteLink";
-import { waitUntil } from "../../testkit/waits";
+import type { SitePrimaryClient } from "../../capabilities/core/run/siteClients";
+import { switchOverSites } from "../../capabilities/failover/sites/siteSwitchover";
+import { LoopbackService } from "../kit/applications/service";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
+import { startLinkBetweenClusters } from "../kit/process/siteLink";
+import { waitUntil } from "../kit/waits";
 import { createWriterTable } from "./writers";
 
 export type TestSiteName = "a" | "b";

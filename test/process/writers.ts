@@ -2,13 +2,9 @@
 import type { Connection } from "mysql2/promise";
 import { parseGtidSet, containsGtidSet } from "../../api/mysql/gtid";
 import { queryExecutedGtidText, readStableChecksums } from "./checksums";
-import {
-  connectAsApplication,
-  type LoopbackCluster,
-  type LoopbackInstance,
-} from "../../testkit/process/cluster";
-import { sleep, waitUntil } from "../../testkit/waits";
-import { formatThrownValue } from "../../testkit/errors";
+import { connectAsApplication, type LoopbackCluster, type LoopbackInstance } from "../kit/process/cluster";
+import { sleep, waitUntil } from "../kit/waits";
+import { formatThrownValue } from "../kit/errors";
 
 export interface AcknowledgedWrite {
   readonly id: string;

@@ -1,14 +1,14 @@
 /** Injects one fault into a cluster behind proxies, and checks the result. */
-import { formatThrownValue } from "../../testkit/errors";
-import { createSeededRandom } from "../../testkit/random";
-import { sleep, waitUntil } from "../../testkit/waits";
+import { formatThrownValue } from "../kit/errors";
+import { createSeededRandom } from "../kit/random";
+import { sleep, waitUntil } from "../kit/waits";
 import type { FaultTestCluster } from "../faults/cluster";
 import { CLUSTER_FAULTS as MEMBER_FAULTS, NO_UNDO_NEEDED, type UndoFault } from "../faults/faults";
 import type { FaultTestMember } from "../faults/member";
 import { HARNESS_BRIDGE_IP, partitionFromPeers, healPartition } from "../faults/network";
-import { findMisroutedConnections, type ProxyClientPool } from "../process/crowd";
+import { findMisroutedConnections, type ProxyClientPool } from "../process/proxyClients";
 import { SELECT_DRIVER_ROWS, type DriverSuite } from "../process/drivers";
-import { probeProxyBackend, type NewConnectionProbe } from "./newcomers";
+import { probeProxyBackend, type NewConnectionProbe } from "./connectionProbe";
 import { PROXY_FAULTS, type ProxyIncidentPlan, type ProxyType } from "./plan";
 import type { RestartableProxyPod } from "./pod";
 

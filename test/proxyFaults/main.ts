@@ -7,13 +7,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AGENT_OVERRIDE_ENV } from "../../agent/env";
-import { bundleEntryPoint } from "../../images/bundle";
-import { POD_NODEJS_BINARY } from "../../images/node";
-import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../testkit/command/setting";
-import { reportCommandFailure } from "../../testkit/command/terminal";
-import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
-import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../testkit/proxy/packages";
-import { PROXYSQL_BINARY_PATH } from "../../testkit/proxy/proxysql";
+import { bundleEntryPoint } from "../../scripts/images/bundle";
+import { POD_NODEJS_BINARY } from "../../scripts/images/node";
+import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../kit/command/environment";
+import { reportCommandFailure } from "../kit/command/terminal";
+import { installMysqlPackage } from "../kit/process/mysqlPackage";
+import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../kit/proxy/packages";
+import { PROXYSQL_BINARY_PATH } from "../kit/proxy/proxysql";
 import type { FaultHarnessSettings } from "../faults/cluster";
 import { getIsolatedRunDirectory, runInNamespaces } from "../faults/isolate";
 import { createNetworkBridge } from "../faults/network";
@@ -23,7 +23,11 @@ import { PROXY_FAULTS, CONTAINERS_BY_PROXY_TYPE, type ProxyFaultName, type Proxy
 import { runProxyIncidents, type ProxyFaultRunOptions } from "./run";
 
 const ROOT = join(__dirname, "..", "..");
-const BUNDLES = { agent: "agent/main.ts", supervisor: "agent/supervisor/main.ts", guide: "proxy/main.ts" };
+const BUNDLES = {
+  agent: "agent/main.ts",
+  supervisor: "agent/supervisor/main.ts",
+  guide: "workloads/proxy/main.ts",
+};
 
 /** All selected proxies front the same cluster, so they experience the same faults. */
 function readProxyTypes(): readonly ProxyType[] {

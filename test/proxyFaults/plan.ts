@@ -1,5 +1,5 @@
 /** Derives each incident from the run's seed and the incident number. Pure. */
-import { createSeededRandom } from "../../testkit/random";
+import { createSeededRandom } from "../kit/random";
 import type { ClusterFaultName as MemberFault } from "../faults/faults";
 
 export const CONTAINERS_BY_PROXY_TYPE = {

@@ -1,11 +1,11 @@
 /** Emulates a proxy pod of any type. The harness acts as the kubelet. */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import type { TestProcessGroup } from "../../testkit/monitoring/processes";
-import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
-import { startProxyPod } from "../../testkit/proxy/processes";
-import { startProxysqlPod } from "../../testkit/proxy/proxysql";
-import { sleep, waitUntil } from "../../testkit/waits";
+import type { TestProcessGroup } from "../kit/monitoring/processes";
+import { TEST_MYSQL_ACCOUNTS } from "../kit/process/cluster";
+import { startProxyPod } from "../kit/proxy/processes";
+import { startProxysqlPod } from "../kit/proxy/proxysql";
+import { sleep, waitUntil } from "../kit/waits";
 import type { FaultTestCluster } from "../faults/cluster";
 import { MEMBER_POD_PORTS } from "../faults/member";
 import { CONTAINERS_BY_PROXY_TYPE, type ProxyContainerName, type ProxyType } from "./plan";

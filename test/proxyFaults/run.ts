@@ -2,14 +2,14 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { PROXY_PORTS } from "../../api/wire/proxy";
-import { TEST_OUTPUT_DIRECTORY } from "../../testkit/command/result";
-import { styleGreen, styleRed, formatMsAsSeconds } from "../../testkit/command/terminal";
-import { TestProcessGroup } from "../../testkit/monitoring/processes";
-import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
-import { waitUntil } from "../../testkit/waits";
+import { TEST_OUTPUT_DIRECTORY } from "../kit/command/result";
+import { styleGreen, styleRed, formatMsAsSeconds } from "../kit/command/terminal";
+import { TestProcessGroup } from "../kit/monitoring/processes";
+import { TEST_MYSQL_ACCOUNTS } from "../kit/process/cluster";
+import { waitUntil } from "../kit/waits";
 import { FaultTestCluster, type FaultHarnessSettings } from "../faults/cluster";
-import { saveIncidentDiagnostics } from "../faults/keep";
-import { ProxyClientPool, listProxyPortNames } from "../process/crowd";
+import { saveIncidentDiagnostics } from "../faults/diagnostics";
+import { ProxyClientPool, listProxyPortNames } from "../process/proxyClients";
 import { CREATE_DRIVER_TABLES, type DriverSuite } from "../process/drivers";
 import {
   findLostRows,
@@ -19,7 +19,7 @@ import {
   type ProxyTestbed,
   type ProxyIncidentResult,
 } from "./incident";
-import { NewConnectionProbe, probeProxyBackend } from "./newcomers";
+import { NewConnectionProbe, probeProxyBackend } from "./connectionProbe";
 import {
   describeProxyIncident,
   planProxyIncident,

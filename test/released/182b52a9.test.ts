@@ -3,17 +3,17 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeAll, beforeEach, expect, test } from "vitest";
-import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../backup/copy/mysqld";
-import { bundlePodPrograms } from "../../images/bundle";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../workloads/backup/physical/mysqld";
+import { bundlePodPrograms } from "../../scripts/images/bundle";
 import {
   writeMysqldWrapperScript,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../testkit/process/backupJob";
-import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
+} from "../kit/process/backupJob";
+import { prepareMysqlPackage } from "../kit/process/mysqlPackage";
 import { resolveMysqlClientCommands } from "../dumps/clients";
 import { ReleasedMember, type RunStatement } from "./member";
-import { ReleaseFixtures } from "./stored";
+import { ReleaseFixtures } from "./fixtures";
 
 const SOURCE_ID = "aaaaaaaa-0000-4000-8000-000000000001";
 const NOTES = ["first", "été 東京 😀", "before the snapshot", "only in the archive"];

@@ -7,18 +7,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { RestoreJobConfig } from "../../api/wire/backups";
-import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../backup/copy/mysqld";
-import { bundlePodPrograms } from "../../images/bundle";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../workloads/backup/physical/mysqld";
+import { bundlePodPrograms } from "../../scripts/images/bundle";
 import {
   listLeftoverFiles,
   writeMysqldWrapperScript,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../testkit/process/backupJob";
-import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
+} from "../kit/process/backupJob";
+import { prepareMysqlPackage } from "../kit/process/mysqlPackage";
 import { resolveMysqlClientCommands } from "../dumps/clients";
 import { ReleasedMember, type RunStatement, type ReleasedMemberOptions } from "./member";
-import { ReleaseFixtures } from "./stored";
+import { ReleaseFixtures } from "./fixtures";
 
 const released = new ReleaseFixtures("c43395c4");
 const install = prepareMysqlPackage();

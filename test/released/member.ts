@@ -9,17 +9,13 @@ import { silentLog } from "../../agent/log";
 import { watchCertificates, type CertificateSource } from "../../agent/peers";
 import { createPeerClient } from "../../agent/peers/client";
 import { getAgentCertificateName } from "../../capabilities/tls/names";
-import { bundlePodPrograms } from "../../images/bundle";
-import { createTestCa, writeCertificates } from "../../testkit/certificates";
-import {
-  LoopbackInstance,
-  LOOPBACK_PORTS,
-  type InstanceClusterContext,
-} from "../../testkit/process/instance";
-import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
-import { RELAXED_FAILOVER_TIMING, SMALL_MYSQLD_OPTIONS } from "../../testkit/process/options";
-import { waitUntil } from "../../testkit/waits";
-import type { ReleaseFixtures } from "./stored";
+import { bundlePodPrograms } from "../../scripts/images/bundle";
+import { createTestCa, writeCertificates } from "../kit/certificates";
+import { LoopbackInstance, LOOPBACK_PORTS, type InstanceClusterContext } from "../kit/process/instance";
+import { prepareMysqlPackage } from "../kit/process/mysqlPackage";
+import { RELAXED_FAILOVER_TIMING, SMALL_MYSQLD_OPTIONS } from "../kit/process/options";
+import { waitUntil } from "../kit/waits";
+import type { ReleaseFixtures } from "./fixtures";
 
 /** The start timeout allows for a busy machine. */
 const START_MS = 280_000;

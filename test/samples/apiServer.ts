@@ -7,8 +7,8 @@ import * as https from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { CertificateKeyPair } from "../../capabilities/cluster/certificates";
-import { createTestCa } from "../../testkit/certificates";
+import type { CertificateKeyPair } from "../../capabilities/core/cluster/certificates";
+import { createTestCa } from "../kit/certificates";
 
 interface Slice {
   metadata: {

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
 import { API_VERSION } from "../../api/kinds/names";
-import type { KubeObject } from "../../kube/objects";
+import type { KubeObject } from "../../lib/kube/objects";
 
 const ROOT = join(__dirname, "../../examples");
 

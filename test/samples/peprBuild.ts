@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
-import type { KubernetesManifest } from "../../scripts/manifests";
+import type { KubernetesManifest } from "../../cli/install/buildManifests";
 
 export function readSamplePeprBuild(): KubernetesManifest[] {
   const file = join(__dirname, "..", "..", "scripts", "testdata", "pepr-build.yaml");

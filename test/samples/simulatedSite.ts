@@ -4,7 +4,7 @@
  */
 import type { MysqldServer } from "../../agent/mysqld/server";
 import type { SqlRow } from "../../agent/mysqld/session";
-import { SiteRoleManager } from "../../agent/site/keeper";
+import { SiteRoleManager } from "../../agent/site/roleManager";
 import { isReadOnlyBySiteRole } from "../../agent/site/rows";
 import { parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../agent/site/sql";
 import { parseWriterEpochLine, type WriterRoleResponse, type WriterRoleRequest } from "../../api/wire/site";
@@ -60,7 +60,7 @@ export class SimulatedSite {
     return this.isUp && !this.readOnly && !this.offline;
   }
 
-  /** A new leader opens, as in agent/replication/verbs/open.ts. */
+  /** A new leader opens, as in agent/replication/actions/open.ts. */
   elect(): void {
     const { server } = this;
     server.minimumWriterEpoch = parseWriterEpochLine(this.myCnf);

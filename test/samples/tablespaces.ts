@@ -1,5 +1,5 @@
 /**
- * Tablespaces that MySQL 9.7.4 wrote in test/process/long/pageChecksums.test.ts. `plain` is a whole file,
+ * Tablespaces that MySQL 9.7.4 wrote in test/process/long/backup/pageChecksums.test.ts. `plain` is a whole file,
  * and the others are the first five pages of one.
  */
 import { readFileSync } from "node:fs";

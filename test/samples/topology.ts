@@ -1,10 +1,10 @@
 /** Implements the Raft topology's methods over a test's own state, without the event loop. */
 import type { RaftEvent, RaftState } from "../../agent/raft/types";
-import { getDataSwapReadiness } from "../../agent/raftTopology/closure";
+import { getDataSwapReadiness } from "../../agent/raftTopology/swapReadiness";
 import { summariseRaftMember } from "../../agent/raftTopology/member";
 import { listRaftReaders } from "../../agent/raftTopology/readers";
-import { buildSurvivorState } from "../../agent/raftTopology/remains";
-import { selectRaftSwitchoverTarget } from "../../agent/raftTopology/successor";
+import { buildSurvivorState } from "../../agent/raftTopology/survivorState";
+import { selectRaftSwitchoverTarget } from "../../agent/raftTopology/switchoverTarget";
 import type { ReplicationTopology } from "../../agent/topology/topology";
 
 type TopologyMethods = Pick<

@@ -7,7 +7,7 @@ import {
   type SimulatedActionSteps,
   type SimulatedActionHost,
   type DelayOrCondition,
-} from "./verbHost";
+} from "./actionHost";
 
 const MAX_REPLAYED_TRANSACTIONS = 50;
 

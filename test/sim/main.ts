@@ -4,8 +4,8 @@
  * faults needed to reproduce it. --ledger continues after the last recorded run and records this one, even if
  * a signal or --minutes N stops it early.
  */
-import { runSchedulesInParallel, type SimulationRunResult } from "./processes";
-import { runAndRecordSimulation } from "./recorded";
+import { runSchedulesInParallel, type SimulationRunResult } from "./workerPool";
+import { runAndRecordSimulation } from "./ledgerFile";
 import { runFaultSchedule, shrinkFailingSchedule, traceFaultSchedule } from "./schedule";
 import { formatSimulationSummary } from "./tally";
 

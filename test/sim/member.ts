@@ -17,7 +17,7 @@ import type { InvariantChecker } from "./invariants";
 import { SimulatedMysqld, SimulatedVolume } from "./mysqld";
 import type { MysqldActionFault } from "./port";
 import type { SimulatedReplicationHost } from "./replication";
-import { SimulatedDataLossError, type InjectedBugName } from "./verbHost";
+import { SimulatedDataLossError, type InjectedBugName } from "./actionHost";
 
 export type RaftIntentEvent = Extract<RaftEvent, { type: "intent" }>;
 

@@ -7,14 +7,14 @@
 import type { RaftEvent, PreVoteRequest, RaftState, VoteRequest } from "../../agent/raft";
 import { countGtids, parseGtidSet, unionGtidSets, formatGtidSet } from "../../api/mysql/gtid";
 import type { ClusterSimulationOptions } from "./simulation";
-import { SWITCHOVER_MUTANTS } from "./mutants.handOver";
+import { SWITCHOVER_MUTANTS } from "./mutants.switchover";
 import * as membership from "./mutants.membership";
 import * as membershipScenarios from "./scenarios.membership";
 import * as scenarios from "./scenarios";
 import type { SimulationScenario } from "./scenarios";
 import { runFaultSchedule } from "./schedule";
-import type { InjectedBugName } from "./verbHost";
-import { formatThrownValue } from "../../testkit/errors";
+import type { InjectedBugName } from "./actionHost";
+import { formatThrownValue } from "../kit/errors";
 
 /** A mutant without a scenario must be detected within this many random schedules. */
 const MAX_SCHEDULES = 250;

@@ -10,8 +10,8 @@ import {
   type SimulatedActionSteps,
   type SimulatedActionHost,
   type DelayOrCondition,
-} from "./verbHost";
-import { simulateMysqldAction, TERM_INDEPENDENT_ACTIONS } from "./verbs";
+} from "./actionHost";
+import { simulateMysqldAction, TERM_INDEPENDENT_ACTIONS } from "./actions";
 
 const POLL_MS = 8;
 

@@ -27,7 +27,7 @@ import { eventReportsDiscarded, type SimulatedTransaction } from "./gtids";
 import { SimulatedNetwork } from "./network";
 import { SeededRandom } from "./random";
 import type { SimulatedReplicationHost } from "./replication";
-import type { InjectedBugName } from "./verbHost";
+import type { InjectedBugName } from "./actionHost";
 
 export interface ClusterSimulationOptions {
   readonly seed: number;

@@ -13,7 +13,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isDataDirectoryOption } from "../../agent/mysqld/config";
-import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { installMysqlPackage } from "../kit/process/mysqlPackage";
 import {
   advanceDeltaDebugSearch,
   startDeltaDebugSearch,

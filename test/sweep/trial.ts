@@ -4,9 +4,9 @@
  */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { computeEffectiveOptions, selectDynamicOptions } from "../../api/plan/effectiveOptions";
-import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../testkit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../testkit/process/options";
-import { sleep, waitUntil } from "../../testkit/waits";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
+import { sleep, waitUntil } from "../kit/waits";
 import type { MysqlOptionSetting } from "./values";
 
 /**

@@ -3,9 +3,9 @@
  * maximum, enum values, and values typical of security policies or old my.cnf files.
  */
 import { listMysqlOptionNames, findMysqlOptionInfo, type MysqlOptionInfo } from "../../api/mysql/options";
-import { isReservedOption } from "../../api/mysql/reserved";
-import { isOptionInTestedBuild, TESTED_MYSQL_SERIES as version } from "../../testkit/process/mysqlPackage";
-import { buildShopCluster } from "../../webhooks/mysqlcluster/sample";
+import { isReservedOption } from "../../api/mysql/reservedOptions";
+import { isOptionInTestedBuild, TESTED_MYSQL_SERIES as version } from "../kit/process/mysqlPackage";
+import { buildShopCluster } from "../samples/webhookCluster";
 import { validateMysqlConfig } from "../../webhooks/mysqlcluster/config";
 import { SeededRandom } from "../sim/random";
 

@@ -1,6 +1,6 @@
 /** Tests the behaviour shared by all kinds that refer to a cluster. */
 import { describe, expect, test } from "vitest";
-import { ADMISSION_RULES_BY_KIND } from "../../testkit/controller/admissions";
+import { ADMISSION_RULES_BY_KIND } from "../../test/kit/controller/admissions";
 import {
   unavailableReader,
   buildPlatformCluster,
@@ -8,7 +8,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "./sample";
+} from "../../test/samples/webhookResources";
 
 const MINIMAL_RESOURCES = [
   { kind: "MySQLUser", spec: { cluster: "shop" } },

@@ -3,7 +3,7 @@ import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { PorpoiseResource, ClusterRef } from "../../api/kinds/object";
 import type { ValidationProblem } from "../../api/kinds/problem";
 import { toCanonicalJson } from "../../api/kinds/sortedJson";
-import { warnGitOpsConflicts } from "./managers";
+import { warnGitOpsConflicts } from "./fieldManagers";
 import type { AdmissionReader, UserInfo } from "./reader";
 
 /** The input of a rule. `previous` is absent on creation and when the controller revalidates an object. */

@@ -39,7 +39,7 @@ export function validateSingleOwner<T extends PorpoiseResource<string, { readonl
 /**
  * Compares stored objects only: a request for a new object or claim always loses, whatever its timestamp. Of
  * two objects created in the same second, neither is older, so the controller passes only the earlier
- * siblings (capabilities/users/judge.ts).
+ * siblings (capabilities/accounts/users/classify.ts).
  */
 function isOlder(one: PorpoiseResource, other: PorpoiseResource): boolean {
   const [created, otherCreated] = [one, other].map(({ metadata }) => metadata.creationTimestamp);

@@ -8,9 +8,9 @@ import { MYSQLBACKUPSTORE_KIND } from "../../api/kinds/mysqlbackupstore";
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
-import type { RbacPermission } from "../../api/kinds/rights";
+import type { RbacPermission } from "../../api/kinds/permissions";
 import type { AdmissionDataSource } from "./reader";
-import { ADMISSION_CACHED_KINDS } from "./watched";
+import { ADMISSION_CACHED_KINDS } from "./watchCache";
 
 const REVIEW = { apiVersion: "authorization.k8s.io/v1", kind: "LocalSubjectAccessReview" };
 
@@ -53,7 +53,7 @@ interface KindLocation {
   readonly namespace?: string;
 }
 
-/** The part of kube/client.ts that admission uses. */
+/** The part of lib/kube/client.ts that admission uses. */
 export interface AdmissionKubeClient {
   /** Returns undefined if the object does not exist. */
   get(ref: KindLocation & { readonly name: string }, mostBytes: number): Promise<unknown>;

@@ -8,7 +8,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { backupAdmission } from "./admission";
 
 const backup = (spec: Omit<Partial<MySQLBackupSpec>, "cluster"> = {}, name = "nightly", status?: object) =>

@@ -14,7 +14,7 @@ import {
   validateNamespaceAllowed,
   type ReferencedClusterFacts,
 } from "../common/cluster";
-import { validateBackupScheduleTimes } from "./times";
+import { validateBackupScheduleTimes } from "./cron";
 
 /** Messages are shown in this order. */
 export const SCHEDULE_ADMISSION_RULES: readonly AdmissionRule<MySQLBackupSchedule, BackupAdmissionFacts>[] = [

@@ -6,7 +6,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { backupScheduleAdmission } from "./admission";
 
 const schedule = (spec: Partial<MySQLBackupScheduleSpec> = {}) =>

@@ -1,9 +1,9 @@
 /** Admission rules for MySQLBackupStore. The schema checks everything that depends on the object alone. */
 import type { MySQLBackupStore } from "../../api/kinds/mysqlbackupstore";
 import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
-import { formatStoreUrl } from "../../api/kinds/storePlace";
+import { formatStoreUrl } from "../../api/kinds/storeLocation";
 import { needsSpecValidation, type AdmissionHandlers } from "../common/admission";
-import { warnGitOpsConflicts } from "../common/managers";
+import { warnGitOpsConflicts } from "../common/fieldManagers";
 
 /** The object only names a location, so deleting it deletes no data. */
 export function describeStoreDeletion({ metadata, spec }: MySQLBackupStore): ValidationProblem[] {

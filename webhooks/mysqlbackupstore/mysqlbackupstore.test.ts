@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { getAdmissionMessages, getDeletionMessages, buildSampleResource } from "../common/sample";
+import {
+  getAdmissionMessages,
+  getDeletionMessages,
+  buildSampleResource,
+} from "../../test/samples/webhookResources";
 import { backupStoreAdmission } from "./admission";
 
 const store = (spec: object) =>

@@ -4,7 +4,7 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { readPinnedMysqlRepository, COMPONENT_IMAGES } from "../../api/mysql/images";
 import type { AdmissionHandlers } from "../common/admission";
 import { listResourcesForCluster } from "../common/cluster";
-import { warnGitOpsConflicts } from "../common/managers";
+import { warnGitOpsConflicts } from "../common/fieldManagers";
 import { buildClusterMetadataDefaults } from "./defaults";
 import { reviewClusterDeletion } from "./deletion";
 import { readClusterAdmissionFacts } from "./facts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatAdmissionWarnings } from "../../api/kinds/problem";
 import { reviewArchiveChange } from "./archive";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 const [main, away] = [
   { name: "main", gcs: { bucket: "mysql" } },

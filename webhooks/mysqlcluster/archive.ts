@@ -10,7 +10,7 @@ import {
   type FieldPath,
   type ValidationProblem,
 } from "../../api/kinds/problem";
-import type { ClusterStoreEntry } from "../../api/kinds/storePlace";
+import type { ClusterStoreEntry } from "../../api/kinds/storeLocation";
 import type { ClusterAdmissionChange } from "./rule";
 
 const PATH: FieldPath = ["spec", "backup", "archive"];

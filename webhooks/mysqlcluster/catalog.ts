@@ -1,5 +1,5 @@
 /** Validates spec.imageCatalog and spec.maintenance. */
-import { validateCronSchedule } from "../../api/kinds/clock";
+import { validateCronSchedule } from "../../api/kinds/cronSchedule";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import type { MaintenanceWindows } from "../../api/plan/windows";
 import type { ClusterAdmissionChange } from "./rule";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { listPossiblyCollidingClusters } from "./collisions";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { validateCluster } from "./validate";
 
 const named = (name: string, ...pools: string[]): MySQLCluster => {

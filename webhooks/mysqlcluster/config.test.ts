@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { MYSQL_OPTION_NAMES, findMysqlOptionInfo } from "../../api/mysql/options";
 import { formatValidationProblem } from "../../api/kinds/problem";
-import { isReservedOption } from "../../api/mysql/reserved";
+import { isReservedOption } from "../../api/mysql/reservedOptions";
 import { validateMysqlConfig } from "./config";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 const validate = (spec: MySQLClusterSpec, before?: MySQLClusterSpec): string[] =>
   validateMysqlConfig({

@@ -14,13 +14,13 @@ import { resourceNames } from "../../api/kinds/names";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { parseQuantity } from "../../api/kinds/quantity";
 import { INIT_ONLY_OPTIONS, normaliseInitOnlyValue } from "../../api/mysql/fixedOptions";
-import { isReservedOption, describeReservedOption } from "../../api/mysql/reserved";
+import { isReservedOption, describeReservedOption } from "../../api/mysql/reservedOptions";
 import { isSpecAccepted } from "../../api/kinds/acceptedSpec";
-import { rejectHarmfulOptionValue } from "./harmful";
-import { validateOptionsFitResources } from "./room";
+import { rejectHarmfulOptionValue } from "./harmfulOptions";
+import { validateOptionsFitResources } from "./resourceFit";
 import type { ClusterAdmissionChange } from "./rule";
 import { suggestOptionRemedy } from "../../api/mysql/suggestion";
-import { validateOptionValue } from "./values";
+import { validateOptionValue } from "./optionValues";
 
 const buildOptionPath = (key: string): FieldPath => ["spec", "config", key];
 

@@ -1,15 +1,19 @@
 /** Tests the validation of user-supplied containers and volumes. */
 import { expect, test } from "vitest";
-import { buildMemberPodTemplate } from "../../capabilities/instances/pod";
-import { resolveClusterForGroup } from "../../capabilities/cluster/cluster";
-import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../testkit/controller/fakes";
+import { buildMemberPodTemplate } from "../../capabilities/scaling/instances/pod";
+import { resolveClusterForGroup } from "../../capabilities/core/cluster/cluster";
+import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../test/kit/controller/fakes";
 import { listDeclaredMembers } from "../../api/kinds/members";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { validateContainersAndVolumes } from "./containers";
-import { RESERVED_CONTAINER_NAMES, RESERVED_CONTAINER_PORTS, RESERVED_VOLUME_NAMES } from "./ourParts";
+import {
+  RESERVED_CONTAINER_NAMES,
+  RESERVED_CONTAINER_PORTS,
+  RESERVED_VOLUME_NAMES,
+} from "./reservedPodNames";
 import { validatePodSettings } from "./pod";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 /** The schema declares only some fields of Kubernetes objects, but users may write any of them. */
 const spec = (written: object): MySQLClusterSpec => written;

@@ -12,9 +12,9 @@ import {
   RESERVED_CONTAINER_PORTS,
   RESERVED_VOLUME_NAMES,
   rejectReservedValue,
-} from "./ourParts";
+} from "./reservedPodNames";
 import type { ClusterAdmissionChange } from "./rule";
-import { listPodSettingsBlocks, type UserContainer, type PodSettingsBlock } from "./writtenPods";
+import { listPodSettingsBlocks, type UserContainer, type PodSettingsBlock } from "./podSettings";
 
 /** Runs all rules for containers, volumes and mounts, including extra volumes. */
 export function validateContainersAndVolumes({ next }: ClusterAdmissionChange): ValidationProblem[] {

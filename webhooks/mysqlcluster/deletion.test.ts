@@ -9,7 +9,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { clusterAdmission } from "./admission";
 import { validateCluster } from "./validate";
 

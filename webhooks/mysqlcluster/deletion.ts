@@ -1,7 +1,7 @@
 /** Rules and plan for deleting a cluster. */
 import { listDeletedVoterVolumes } from "../../api/kinds/members";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { usesEphemeralStorage } from "../../api/kinds/podData";
+import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import { createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { formatCount } from "../../lib/formatCount";
 import type { ClusterAdmissionChange } from "./rule";

@@ -4,7 +4,7 @@ import type { MySQLClusterSpec, MySQLClusterStatus } from "../../api/kinds/mysql
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { warnEphemeralStorage, validateEmptyDir } from "./emptyDir";
 import { describeClusterChange } from "./plan";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 const withEmptyDir = (spec: MySQLClusterSpec = {}): MySQLClusterSpec => ({
   ...spec,

@@ -10,8 +10,8 @@ import {
   type DefaultedMySQLClusterSpec,
   type MySQLCluster,
 } from "../../api/kinds/mysqlcluster";
-import { replicatesFromExternalServer } from "../../api/kinds/outside";
-import { usesEphemeralStorage } from "../../api/kinds/podData";
+import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
+import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import {
   createAdvice,
   createPlanEntry,
@@ -25,8 +25,8 @@ import { collectRequestedOptions, computeEffectiveOptions } from "../../api/plan
 import { getGroupMemoryBytes, resolveGroupSpec } from "../../api/plan/groups";
 import type { ChangePlanStep, PlanStepOfKind } from "../../api/plan/plan";
 import { computeElectionQuorum, countToleratedFailures } from "../../api/plan/quorum";
-import { formatCloneEstimate } from "../common/copy";
-import type { ClusterSpecAndStatus } from "./copy";
+import { formatCloneEstimate } from "../common/cloneEstimate";
+import type { ClusterSpecAndStatus } from "./cloneEstimate";
 import type { ClusterAdmissionChange } from "./rule";
 
 const AT: FieldPath = ["spec", "storage", "emptyDir"];

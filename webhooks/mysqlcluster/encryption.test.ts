@@ -3,7 +3,7 @@ import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { warnUnencryptedBackups, warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
 import type { ClusterAdmissionRule } from "./rule";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 const encryption: MySQLClusterSpec["encryption"] = { keyring: { secretName: "vault" } };
 const runRule = (rule: ClusterAdmissionRule, spec: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>

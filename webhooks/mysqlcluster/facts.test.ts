@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { AdmissionReader } from "../common/reader";
 import { readClusterAdmissionFacts } from "./facts";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 const CLASSES = [
   { metadata: { name: "fast" }, allowVolumeExpansion: true },

@@ -5,7 +5,7 @@ import { hasSpecValueChanged } from "../../api/plan/diff";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { LookupResult, AdmissionReader } from "../common/reader";
 import { listPossiblyCollidingClusters } from "./collisions";
-import { readBootstrapBackups } from "./firstData";
+import { readBootstrapBackups } from "./bootstrapBackups";
 import { listReferencedObjects, isSameObjectReference, type SpecObjectReference } from "./references";
 import type { ClusterAdmissionFacts } from "./rule";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { formatValidationProblem, formatAdmissionWarnings } from "../../api/kinds/problem";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { reviewClusterChange, validateCluster } from "./validate";
 
 const pod = (terminationGracePeriodSeconds: number) => ({ pod: { terminationGracePeriodSeconds } });

@@ -3,7 +3,7 @@ import { formatValidationProblem } from "../../api/kinds/problem";
 import { deriveLogOutputSettings } from "../../api/plan/logs";
 import { collectRequestedOptions } from "../../api/plan/effectiveOptions";
 import { warnStatementLogging, validateLogOptionConflicts } from "./logs";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 test.each([
   [

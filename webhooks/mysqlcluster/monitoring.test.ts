@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { validateMonitoring } from "./monitoring";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 type Exporter = NonNullable<MySQLClusterSpec["monitoring"]>["exporter"];
 

@@ -6,7 +6,7 @@ import {
   RESERVED_IN_MEMBER_PODS,
   rejectReservedValue,
   type ReservedPodNames,
-} from "./ourParts";
+} from "./reservedPodNames";
 import type { ClusterAdmissionChange } from "./rule";
 import {
   listPodSettingsBlocks,
@@ -14,7 +14,7 @@ import {
   type UserVolumeMount,
   type UserVolume,
   type PodSettingsBlock,
-} from "./writtenPods";
+} from "./podSettings";
 
 export function validatePodVolumes(pod: PodSettingsBlock): ValidationProblem[] {
   const { at, own, whole, isJob } = pod;

@@ -5,7 +5,7 @@ import type { MySQLClusterSpec, MySQLClusterStatus } from "../../api/kinds/mysql
 import { SWITCHOVER_DOWNTIME_MS } from "../../api/plan/plan";
 import { formatAdmissionWarnings } from "../../api/kinds/problem";
 import { describeClusterChange } from "./plan";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { reviewClusterChange } from "./validate";
 
 const DOWNTIME = "plan: write downtime: about 0.1 s at the switchover, rarely over 0.3 s";

@@ -2,10 +2,10 @@
 import { POD_ENV } from "../../api/wire/paths";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { warnSharedVolumeClaims } from "./mounts";
-import { rejectReservedKey, rejectReservedMetadata } from "./ourMetadata";
+import { rejectReservedKey, rejectReservedMetadata } from "./reservedMetadata";
 import type { ClusterAdmissionChange } from "./rule";
-import { validateRunAsUser } from "./users";
-import { listPodSettingsBlocks, type PodSettingsBlock } from "./writtenPods";
+import { validateRunAsUser } from "./runAsUser";
+import { listPodSettingsBlocks, type PodSettingsBlock } from "./podSettings";
 
 /**
  * Variables that would bypass the configuration of the agent, Node.js or mysqld. The MYSQL_* variables of

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem, formatAdmissionWarnings } from "../../api/kinds/problem";
 import { validateProxy } from "./proxy";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { validateServices } from "./services";
 import { reviewClusterChange } from "./validate";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { BackupResourceView } from "../../api/plan/firstData";
+import type { BackupResourceView } from "../../api/plan/bootstrapSource";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import {
@@ -7,7 +7,7 @@ import {
   validateBootstrapRestoreChange,
   validateRestoreTarget,
 } from "./restoreTarget";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 
 const NOW = new Date("2026-11-21T10:00:00Z");
 const ONE = "3e11fa47-71ca-11e1-9e33-c80aa9429562:23";

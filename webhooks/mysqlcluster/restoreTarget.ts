@@ -1,6 +1,6 @@
 /** Validates the source and recovery target of a new cluster (spec.bootstrap.restore) beyond the schema. */
 import { hasSpecValueChanged } from "../../api/plan/diff";
-import { describeRestoreSource } from "../../api/plan/firstData";
+import { describeRestoreSource } from "../../api/plan/bootstrapSource";
 import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -11,7 +11,7 @@ import {
   type FieldPath,
   type ValidationProblem,
 } from "../../api/kinds/problem";
-import { suggestTimeAfterBackup, isValidTimestamp } from "../common/moment";
+import { suggestTimeAfterBackup, isValidTimestamp } from "../common/recoveryTime";
 import type { ClusterAdmissionChange, ClusterAdmissionFacts } from "./rule";
 
 const AT: FieldPath = ["spec", "bootstrap", "restore"];

@@ -1,6 +1,6 @@
 /** The input and output of MySQLCluster rules. Rules are pure functions, and facts are read beforehand. */
 import type { AccessApproval, AccessTarget } from "../../api/kinds/access";
-import type { BackupResourceView } from "../../api/plan/firstData";
+import type { BackupResourceView } from "../../api/plan/bootstrapSource";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { ValidationProblem } from "../../api/kinds/problem";
 

@@ -11,7 +11,7 @@ import {
   validateBackupStoreAccess,
 } from "./references";
 import type { ClusterAdmissionFacts, ClusterAdmissionRule } from "./rule";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { validateServices } from "./services";
 import { validateExtraStorage } from "./storageExtra";
 import { warnMissingCertificateHost, validateCertificateRenewal } from "./tls";

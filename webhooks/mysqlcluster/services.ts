@@ -2,7 +2,7 @@
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { hasProxy, getServiceMysqlPort, type ConfigurableServiceFields } from "../../api/plan/services";
-import { rejectReservedMetadata } from "./ourMetadata";
+import { rejectReservedMetadata } from "./reservedMetadata";
 import type { ClusterAdmissionChange } from "./rule";
 
 /** The X Protocol port, which shares a Service with the classic protocol. */

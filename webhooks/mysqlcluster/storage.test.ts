@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import type { ClusterAdmissionFacts } from "./rule";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { reviewClusterChange, validateCluster } from "./validate";
 
 interface Row {

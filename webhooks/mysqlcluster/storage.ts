@@ -1,6 +1,6 @@
 /** Validates volume changes. Volumes can grow in place, but shrinking or changing class replaces them. */
 import { resolveGroupSpec, findReadPool } from "../../api/plan/groups";
-import { listDataVolumeStatuses, listGroupVolumeSizes } from "../../api/plan/growth";
+import { listDataVolumeStatuses, listGroupVolumeSizes } from "../../api/plan/volumeChanges";
 import {
   listDeletedVoterVolumes,
   INSTANCES_GROUP,
@@ -80,7 +80,7 @@ export function validateVolumeAutoGrow({ next, facts }: ClusterAdmissionChange):
 /**
  * A PVC that was deleted while in use disappears with its pod. Stopping would lose all such volumes, and
  * scaling in could leave them as the only copies. The controller replaces them automatically
- * (capabilities/instances/deletedVolumes.ts).
+ * (capabilities/scaling/instances/deletedVolumes.ts).
  */
 export function validateDeletedVolumes({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   const deleted = previous === undefined ? [] : listDeletedVoterVolumes(previous);

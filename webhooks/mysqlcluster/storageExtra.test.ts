@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { describeClusterChange } from "./plan";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { validateExtraStorage } from "./storageExtra";
 
 type Extra = NonNullable<NonNullable<MySQLClusterSpec["storage"]>["extra"]>[number];

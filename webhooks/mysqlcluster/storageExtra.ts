@@ -11,9 +11,9 @@ import {
 import { parseQuantity } from "../../api/kinds/quantity";
 import type { SpecChange } from "../../api/plan/state";
 import { rejectReservedMountPaths } from "./mounts";
-import { RESERVED_IN_MEMBER_PODS, rejectReservedValue } from "./ourParts";
+import { RESERVED_IN_MEMBER_PODS, rejectReservedValue } from "./reservedPodNames";
 import type { ClusterAdmissionChange } from "./rule";
-import { listPodSettingsBlocks } from "./writtenPods";
+import { listPodSettingsBlocks } from "./podSettings";
 
 const PATH: FieldPath = ["spec", "storage", "extra"];
 

@@ -5,7 +5,7 @@ import { resourceNames } from "../../api/kinds/names";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { parseQuantity } from "../../api/kinds/quantity";
 import { resolveGroupSpec } from "../../api/plan/groups";
-import { listDataVolumeStatuses } from "../../api/plan/growth";
+import { listDataVolumeStatuses } from "../../api/plan/volumeChanges";
 import { countToleratedFailures } from "../../api/plan/quorum";
 import type { ClusterAdmissionChange } from "./rule";
 import { warnStorageClassRemoved, hasVolumeOfClass } from "./storage";

@@ -6,7 +6,7 @@ import { INSTANCES_GROUP, listDeclaredVoters, type MemberGroupName } from "../..
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 import { hasWaiver } from "../../api/kinds/waivers";
-import { MAX_USAGE_AFTER_SHRINK } from "../../api/plan/growth";
+import { MAX_USAGE_AFTER_SHRINK } from "../../api/plan/volumeChanges";
 import { countToleratedFailures } from "../../api/plan/quorum";
 import type { ClusterAdmissionChange } from "./rule";
 

@@ -9,7 +9,7 @@ import { formatValidationProblem, type ValidationProblem } from "../../api/kinds
 import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../scripts/generate/schema";
 import { reviewClusterDeletion } from "./deletion";
 import type { ClusterAdmissionFacts } from "./rule";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { reviewClusterChange, validateCluster } from "./validate";
 
 interface Row {

@@ -10,7 +10,7 @@ import { validateContainersAndVolumes } from "./containers";
 import { validateFinalBackup } from "./deletion";
 import { warnEphemeralStorage, validateEmptyDir } from "./emptyDir";
 import { warnUnencryptedBackups, warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
-import { validateGroupReplication } from "./group";
+import { validateGroupReplication } from "./groupReplication";
 import { warnStatementLogging, validateLogOptionConflicts } from "./logs";
 import { validateMonitoring } from "./monitoring";
 import { describeClusterChange } from "./plan";
@@ -24,9 +24,9 @@ import {
   validateBackupStoreAccess,
 } from "./references";
 import { validateCpuAndMemory } from "./resources";
-import { validateInitialDatabase } from "./firstDatabase";
+import { validateInitialDatabase } from "./initialDatabase";
 import { describeSnapshotBootstrap, validateSnapshotSource } from "./dataSource";
-import { describeInitialCopy, validateCloneSource, validateReplicationSource } from "./outside";
+import { describeInitialCopy, validateCloneSource, validateReplicationSource } from "./replicationSource";
 import {
   describeBootstrapRestore,
   validateBootstrapRestoreChange,
@@ -46,10 +46,10 @@ import { validateStorageOverrides } from "./storageOverrides";
 import { warnMissingCertificateHost, validateCertificateRenewal } from "./tls";
 import { warnAsyncDataLoss, warnEvenVoterCount } from "./topology";
 import { validateProxy } from "./proxy";
-import { dropErrorsForRevertedFields } from "./takenBack";
+import { dropErrorsForRevertedFields } from "./revertedChanges";
 import { rejectUnsupportedFields } from "./unsupported";
 import { validateMysqlVersion } from "./version";
-import { validateUntypedScalarFields } from "./written";
+import { validateUntypedScalarFields } from "./scalarFields";
 
 const RULES: readonly ClusterAdmissionRule[] = [
   warnAsyncDataLoss,

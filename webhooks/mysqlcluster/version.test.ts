@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { formatValidationProblem } from "../../api/kinds/problem";
-import { buildShopCluster } from "./sample";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { validateMysqlVersion } from "./version";
 
 test.each<[string, string | undefined, string, readonly string[]]>([

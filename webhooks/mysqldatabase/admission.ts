@@ -1,5 +1,5 @@
 /** Admission rules for MySQLDatabase. */
-import { listPrivilegedDatabaseRequests } from "../../api/mysql/guests";
+import { listPrivilegedDatabaseRequests } from "../../api/mysql/crossNamespacePolicy";
 import { getDatabaseName, type MySQLDatabase } from "../../api/kinds/mysqldatabase";
 import { createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
@@ -12,7 +12,7 @@ import {
   validateNamespaceAllowed,
   type ReferencedClusterFacts,
 } from "../common/cluster";
-import { createCrossNamespaceRule } from "../common/guests";
+import { createCrossNamespaceRule } from "../common/crossNamespace";
 import { validateSingleOwner } from "../common/owner";
 
 export interface DatabaseAdmissionFacts extends ReferencedClusterFacts {

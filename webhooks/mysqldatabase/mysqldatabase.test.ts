@@ -6,7 +6,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { databaseAdmission } from "./admission";
 
 const database = (spec: Omit<MySQLDatabaseSpec, "cluster"> = {}, name = "orders") =>

@@ -7,7 +7,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { operationAdmission } from "./admission";
 
 type Member = NonNullable<MySQLClusterStatus["members"]>[number];

@@ -4,7 +4,7 @@ import {
   CLUSTER_WITHOUT_QUORUM,
   CLUSTER_WITH_WITNESS_AND_POOL,
   type ClusterScenario,
-} from "./sample";
+} from "../../test/samples/webhookOperations";
 
 const failover = (to: string, acceptDataLoss?: true) =>
   ({ type: "failover", failover: { to, ...(acceptDataLoss && { acceptDataLoss }) } }) as const;

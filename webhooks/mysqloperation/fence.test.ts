@@ -4,7 +4,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { operationAdmission } from "./admission";
 import {
   getOperationMessages,
@@ -13,7 +13,7 @@ import {
   CLUSTER_WITH_WITNESS_AND_POOL,
   HEALTHY_QUORUM,
   type ClusterScenario,
-} from "./sample";
+} from "../../test/samples/webhookOperations";
 
 const fence = (...instances: string[]) => ({ type: "fence", fence: { instances } }) as const;
 

@@ -5,7 +5,7 @@
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import { usesEphemeralStorage } from "../../api/kinds/podData";
+import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import type { ValidationProblem } from "../../api/kinds/problem";
 import { rejectOperationType } from "./typeRules";
 

@@ -9,7 +9,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { operationAdmission } from "./admission";
 import {
   getOperationMessages,
@@ -22,7 +22,7 @@ import {
   HEALTHY_QUORUM,
   CLUSTER_WITH_DISK_USAGE,
   type ClusterScenario,
-} from "./sample";
+} from "../../test/samples/webhookOperations";
 
 const rebuild = (...instances: string[]) => ({ type: "rebuild", rebuild: { instances } }) as const;
 

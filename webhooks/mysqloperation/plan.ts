@@ -1,7 +1,7 @@
 /** Describes what an accepted operation will do. */
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { getClusterWithMembers, type OperationAdmissionChange } from "./facts";
-import { RULES_BY_OPERATION_TYPE } from "./types";
+import { RULES_BY_OPERATION_TYPE } from "./rulesByType";
 
 /** Returns the plan of a new operation, or the effect of cancelling an existing one. */
 export function describeOperationPlan({

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { getOperationMessages } from "./sample";
+import { getOperationMessages } from "../../test/samples/webhookOperations";
 
 const REPLICA_CLUSTER = { spec: { replicaOf: { cluster: "east" } } };
 

@@ -3,12 +3,12 @@ import {
   replicatesFromArchive,
   isExternalSourceName,
   replicatesFromExternalServer,
-} from "../../api/kinds/outside";
+} from "../../api/kinds/externalSource";
 import { rejectField } from "../../api/kinds/problem";
 import { getReplicaClusterDelayMs } from "../../api/kinds/siteDelay";
 import { rejectIfClusterStopped, rejectOperationType, type OperationTypeRules } from "./typeRules";
 
-/** Write downtime of a planned promotion, as measured by test/e2e/long/site.test.ts. */
+/** Write downtime of a planned promotion, as measured by test/e2e/long/disasterRecovery/siteSwitchover.test.ts. */
 const DOWNTIME_SECONDS = 1;
 
 export const promotionRules: OperationTypeRules = {

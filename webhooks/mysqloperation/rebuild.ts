@@ -2,9 +2,9 @@ import { readFencedInstances } from "../../api/kinds/fences";
 import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import { resourceNames as objects } from "../../api/kinds/names";
-import { usesEphemeralStorage } from "../../api/kinds/podData";
+import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
-import { formatCloneEstimate } from "../common/copy";
+import { formatCloneEstimate } from "../common/cloneEstimate";
 import {
   getClusterWithMembers,
   rejectUnknownInstances,

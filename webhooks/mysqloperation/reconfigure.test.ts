@@ -5,9 +5,9 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { operationAdmission } from "./admission";
-import { getOperationMessages, HEALTHY_MEMBERS } from "./sample";
+import { getOperationMessages, HEALTHY_MEMBERS } from "../../test/samples/webhookOperations";
 
 const CONFIG = { spec: { config: { max_connections: 200 } } };
 const setting = (config: Readonly<Record<string, string | number>>) =>

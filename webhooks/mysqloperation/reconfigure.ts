@@ -2,7 +2,7 @@
  * Validates a reconfigure operation as the equivalent change to the MySQLCluster, and reports problems at the
  * operation's own paths.
  */
-import { mapFieldsToGitOpsTools } from "../../api/kinds/managers";
+import { mapFieldsToGitOpsTools } from "../../api/kinds/gitOpsManagers";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import {
@@ -17,7 +17,7 @@ import {
   matchOptionSpelling,
   type SpecConfig,
 } from "../../api/plan/configChange";
-import { warnGitOpsManagedField } from "../common/managers";
+import { warnGitOpsManagedField } from "../common/fieldManagers";
 import { reviewClusterChange } from "../mysqlcluster/validate";
 import type { OperationAdmissionChange } from "./facts";
 import type { OperationTypeRules } from "./typeRules";

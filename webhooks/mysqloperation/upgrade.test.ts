@@ -1,7 +1,7 @@
 /** An upgrade operation is validated like the same change to the cluster. */
 import { expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
-import { getOperationMessages, HEALTHY_MEMBERS } from "./sample";
+import { getOperationMessages, HEALTHY_MEMBERS } from "../../test/samples/webhookOperations";
 
 const to = (upgrade: NonNullable<MySQLOperationSpec["upgrade"]>) => ({ type: "upgrade", upgrade }) as const;
 const CUSTOM_IMAGE_CLUSTER = { spec: { image: "corp/mysql:9.7.4", version: "9.7.4" } };

@@ -5,8 +5,8 @@
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { formatFieldPath, rejectField, type ValidationProblem } from "../../api/kinds/problem";
-import { mapFieldsToGitOpsTools } from "../../api/kinds/managers";
-import { warnGitOpsManagedField } from "../common/managers";
+import { mapFieldsToGitOpsTools } from "../../api/kinds/gitOpsManagers";
+import { warnGitOpsManagedField } from "../common/fieldManagers";
 import { reviewClusterChange } from "../mysqlcluster/validate";
 import type { OperationAdmissionChange } from "./facts";
 import type { OperationTypeRules } from "./typeRules";

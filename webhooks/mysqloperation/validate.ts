@@ -3,7 +3,7 @@ import { checkClusterNamespaceAccess } from "../../api/kinds/allowedNamespaces";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import type { ValidationProblem } from "../../api/kinds/problem";
 import { getClusterNamespace } from "../../api/kinds/object";
-import { checkCrossNamespaceOperation } from "../../api/mysql/guests";
+import { checkCrossNamespaceOperation } from "../../api/mysql/crossNamespacePolicy";
 import { warnMissingCluster } from "../common/cluster";
 import { isNewOperation, type OperationAdmissionFacts, type OperationAdmissionRule } from "./facts";
 import { describeOperationPlan } from "./plan";
@@ -16,7 +16,7 @@ import {
   rejectUnsupportedOperationType,
   validateOperationPreconditions,
   requireMaintenanceWindow,
-} from "./type";
+} from "./commonRules";
 
 /**
  * An operation runs later and unattended, so a cluster in another namespace must already exist and allow this

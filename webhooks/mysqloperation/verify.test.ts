@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { getOperationMessages } from "./sample";
+import { getOperationMessages } from "../../test/samples/webhookOperations";
 
 test("rejects verification of a single instance", async () => {
   expect(await getOperationMessages({ type: "verify" }, { spec: { instances: 1 } })).toEqual([

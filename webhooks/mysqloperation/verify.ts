@@ -1,6 +1,6 @@
 import { rejectIfClusterStopped, rejectOperationType, type OperationTypeRules } from "./typeRules";
 import { listDeclaredMembers } from "../../api/kinds/members";
-import { replicatesFromExternalServer } from "../../api/kinds/outside";
+import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 
 export const verifyOperationRules: OperationTypeRules = {
   ofCluster(cluster, operation) {

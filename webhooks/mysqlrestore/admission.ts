@@ -1,5 +1,5 @@
 /** Admission handlers for MySQLRestore. */
-import { listPrivilegedRestoreRequests } from "../../api/mysql/guests";
+import { listPrivilegedRestoreRequests } from "../../api/mysql/crossNamespacePolicy";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import type { ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";
@@ -11,7 +11,7 @@ import {
   validateNamespaceAllowed,
   warnMissingObject,
 } from "../common/cluster";
-import { createCrossNamespaceRule } from "../common/guests";
+import { createCrossNamespaceRule } from "../common/crossNamespace";
 import type { RestoreAdmissionFacts } from "./facts";
 import {
   warnBackupOfOtherCluster,
@@ -26,7 +26,7 @@ import {
   validateReplicaClusterRestore,
   validateRecoveryTime,
   requireVolumesForFullRestore,
-} from "./restore";
+} from "./rules";
 
 function hasStarted({ status }: MySQLRestore): boolean {
   return status?.phase !== undefined && status.phase !== "Pending";

@@ -1,5 +1,5 @@
 /** The Kubernetes objects that the MySQLRestore rules need. */
-import type { BackupResourceView } from "../../api/plan/firstData";
+import type { BackupResourceView } from "../../api/plan/bootstrapSource";
 import type { ReferencedClusterFacts } from "../common/cluster";
 import type { LookupResult } from "../common/reader";
 

@@ -8,7 +8,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { restoreAdmission } from "./admission";
 
 const restore = (spec: Omit<MySQLRestoreSpec, "cluster"> = {}, status?: object) =>

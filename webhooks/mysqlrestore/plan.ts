@@ -1,5 +1,5 @@
 /** Describes what an in-place restore will do. */
-import { describeRestoreSource } from "../../api/plan/firstData";
+import { describeRestoreSource } from "../../api/plan/bootstrapSource";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";

@@ -1,5 +1,5 @@
 /** Admission handlers for MySQLUser. */
-import { listPrivilegedUserRequests } from "../../api/mysql/guests";
+import { listPrivilegedUserRequests } from "../../api/mysql/crossNamespacePolicy";
 import type { MySQLUser } from "../../api/kinds/mysqluser";
 import type { ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionRule } from "../common/admission";
@@ -11,7 +11,7 @@ import {
   validateNamespaceAllowed,
   type ReferencedClusterFacts,
 } from "../common/cluster";
-import { createCrossNamespaceRule } from "../common/guests";
+import { createCrossNamespaceRule } from "../common/crossNamespace";
 import { hasCreatedAccount, rejectReservedAccountNames, validateAccountOwnership } from "./account";
 import type { UserAdmissionFacts } from "./facts";
 import { validateGrants } from "./grants";

@@ -7,7 +7,7 @@ import {
   buildSampleResource,
   buildRetailCluster,
   createFakeReader,
-} from "../common/sample";
+} from "../../test/samples/webhookResources";
 import { userAdmission } from "./admission";
 
 type Spec = Omit<MySQLUserSpec, "cluster">;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createSeededRandom as seeded } from "../../../testkit/random";
+import { createSeededRandom as seeded } from "../../../test/kit/random";
 import {
   classifyDumpThreads,
   findDumpThreads,

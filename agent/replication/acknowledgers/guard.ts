@@ -3,7 +3,7 @@
  * with REPLICATION SLAVE, so the primary disconnects each external binary log client that it cannot show to
  * be asynchronous (docs/adr/0040).
  */
-import { getErrorMessage } from "../../../api/kinds/errorText";
+import { getErrorMessage } from "../../../lib/errorMessage";
 import type { ExternalAcknowledger } from "../../../api/wire/memberStatus";
 import type { ManagedMysqldOptions } from "../../mysqld/options";
 import {

@@ -7,8 +7,8 @@ import { parseBinlogEventHeader, EVENT_HEADER_BYTES, BINLOG_MAGIC } from "../../
 import type { BinlogKeyLookup } from "../../binlog/encrypted";
 import { openBinlogReader, type BinlogFileReader } from "../../binlog/scan";
 import type { MysqlSession } from "../../mysqld/session";
-import type { RowChangeEvent } from "./extra";
-import { invertRowEvent } from "./turn";
+import type { RowChangeEvent } from "./rollbackPlan";
+import { invertRowEvent } from "./invertRowEvent";
 
 /** The amount of binary log per round trip. */
 const BATCH = { bytes: 256 * 1024, events: 200 };

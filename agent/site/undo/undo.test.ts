@@ -1,12 +1,12 @@
 /**
- * Tests what cannot be rolled back. test/process/long/lostSite.test.ts shows that everything else is restored
+ * Tests what cannot be rolled back. test/process/long/disasterRecovery/forcedPromotion.test.ts shows that everything else is restored
  * exactly.
  */
 import { expect, test } from "vitest";
 import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../../api/mysql/binlog";
 import { countGtids } from "../../../api/mysql/gtid";
-import { RollbackPlanner } from "./extra";
-import { invertRowEvent } from "./turn";
+import { RollbackPlanner } from "./rollbackPlan";
+import { invertRowEvent } from "./invertRowEvent";
 
 function event(type: number, ...parts: readonly (Buffer | readonly number[])[]): Buffer {
   const bytes = Buffer.concat([

@@ -2,11 +2,11 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import type { KubeObject } from "../../../kube/objects";
-import { expectToMatchGoldenFile } from "../../../testkit/controller/fakes";
-import { ArchiveTestHarness } from "../../../testkit/controller/playedArchive";
-import { SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
-import { SAMPLE_VOTER_NAMES } from "../../../testkit/controller/playedCluster";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { expectToMatchGoldenFile } from "../../../test/kit/controller/fakes";
+import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
+import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 
 let w: ArchiveTestHarness;
 beforeEach(() => {

@@ -6,9 +6,13 @@ import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
-import type { DefaultedCluster } from "../../cluster/cluster";
-import { buildPodTemplate, buildLostNodeTolerations, inheritMemberPodOptions } from "../../cluster/pods/pod";
-import type { ControllerSettings } from "../../cluster/settings";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import {
+  buildPodTemplate,
+  buildLostNodeTolerations,
+  inheritMemberPodOptions,
+} from "../../core/cluster/pods/pod";
+import type { ControllerSettings } from "../../core/cluster/settings";
 import {
   getJobServiceAccountName,
   BACKUP_POD_PATHS,
@@ -19,9 +23,9 @@ import {
   mountReplicationCredentials,
   type BackupCommandInput,
 } from "../jobs/jobs";
-import { buildStoreConfig, type ResolvedBackupStore } from "../jobs/places";
+import { buildStoreConfig, type ResolvedBackupStore } from "../jobs/stores";
 import { addStoreVolumeAffinity } from "../jobs/sameNode";
-import { buildClusterOwnerReference, type TypedKubeObject, type KubeObject } from "../../../kube/objects";
+import { buildClusterOwnerReference, type TypedKubeObject, type KubeObject } from "../../../lib/kube/objects";
 
 export type Deployment = TypedKubeObject<V1Deployment>;
 

@@ -2,16 +2,16 @@
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
-import { hasExternalCertificate } from "../../cluster/authorities";
-import { findPodProblem } from "../../cluster/podTrouble";
-import { describePodBlocker } from "../jobs/hindrance";
+import { hasExternalCertificate } from "../../core/cluster/clientCaBundle";
+import { findPodProblem } from "../../core/cluster/podProblem";
+import { describePodBlocker } from "../jobs/podBlockers";
 import { copyStoreSecrets, StoreSecretCopyError } from "../jobs/launch";
 import { buildStoreClaimLabel } from "../jobs/sameNode";
-import { listKubeEvents, type StoredKubeEvent } from "../../../kube/events";
-import type { ForeignObject } from "../../../kube/foreign";
-import type { Pod } from "../../../kube/objects";
-import type { ReconcileContext } from "../../run/context";
-import { readOwnedObject } from "../../run/ownObject";
+import { listKubeEvents, type StoredKubeEvent } from "../../../lib/kube/events";
+import type { ForeignObject } from "../../../lib/kube/foreign";
+import type { Pod } from "../../../lib/kube/objects";
+import type { ReconcileContext } from "../../core/run/context";
+import { readOwnedObject } from "../../core/run/ownedObject";
 import {
   buildArchiverRbac,
   ARCHIVER_COMPONENT,
@@ -20,8 +20,8 @@ import {
   type ArchiverDeploymentInput,
   type Deployment,
 } from "./deployment";
-import type { ObservedArchiver } from "../../run/observedBackups";
-import { resolveArchiveStore } from "./place";
+import type { ObservedArchiver } from "../../core/run/observedBackups";
+import { resolveArchiveStore } from "./store";
 import { parseArchiverState } from "./state";
 import { describePodOwner, findPodBlockedByArchiver } from "./yieldNode";
 

@@ -3,12 +3,12 @@
  * requests, because everything is read through watches.
  */
 import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
-import { isStopRequested } from "../../cluster/cluster";
-import type { ReconcileContext } from "../../run/context";
-import { appendNameConflicts, type ObservedClusterState } from "../../run/observed";
-import { deleteOwnedObject } from "../../run/ownObject";
-import type { ObservedArchiver } from "../../run/observedBackups";
-import { selectMembersRetainingBinlogs } from "./members";
+import { isStopRequested } from "../../core/cluster/cluster";
+import type { ReconcileContext } from "../../core/run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
+import { deleteOwnedObject } from "../../core/run/ownedObject";
+import type { ObservedArchiver } from "../../core/run/observedBackups";
+import { selectMembersRetainingBinlogs } from "./memberRetention";
 import { ensureArchiver, getArchiverDeploymentRef } from "./pod";
 
 /**

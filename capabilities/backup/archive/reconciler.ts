@@ -1,11 +1,11 @@
 /** Binary log archiving (spec.backup.archive), which enables point-in-time recovery. */
-import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/rights";
-import type { Reconciler } from "../../run/reconciler";
-import { REQUEUE_BLOCKED_MS } from "../../run/pace";
-import type { ArchiveProgressCache } from "./book";
+import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import type { Reconciler } from "../../core/run/reconciler";
+import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
+import type { ArchiveProgressCache } from "./progressCache";
 import { buildArchiveEvents } from "./events";
 import { reconcileArchive } from "./reconcile";
-import { BACKUP_POD_PERMISSIONS } from "../jobs/rights";
+import { BACKUP_POD_PERMISSIONS } from "../jobs/permissions";
 import { buildArchiveConditions } from "./recoverable";
 import { buildArchiveStatus } from "./status";
 

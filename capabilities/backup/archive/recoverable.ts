@@ -1,15 +1,15 @@
 /** The archive's contribution to the Recoverable condition. Pure. */
 import { resourceNames } from "../../../api/kinds/names";
 import type { TimelineForkCause } from "../../../api/wire/archiveState";
-import { formatRfc3339 } from "../../../kube/time";
+import { formatRfc3339 } from "../../../lib/kube/time";
 import {
   falseCondition,
   findClusterCondition,
   type ClusterStatusContext,
   type ConditionFinding,
   type ClusterStatus,
-} from "../../run/status/facts";
-import type { ObservedArchiver } from "../../run/observedBackups";
+} from "../../core/run/status/facts";
+import type { ObservedArchiver } from "../../core/run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 import { isArchiveBehind, getArchivedUntilMs } from "./lag";
 import { isArchiving } from "./state";

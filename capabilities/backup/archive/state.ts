@@ -1,7 +1,7 @@
 /** Reads the state that the archiver reports in an annotation on its pod. Pure. */
 import { ARCHIVE_ANNOTATION, ARCHIVE_STATE_SCHEMA, type ArchiveState } from "../../../api/wire/archiveState";
 import { parseWireMessageJson } from "../../../api/wire/schema";
-import type { KubeObject } from "../../../kube/objects";
+import type { KubeObject } from "../../../lib/kube/objects";
 
 /** Returns undefined if the annotation is missing or invalid. */
 export function parseArchiverState({ metadata }: Pick<KubeObject, "metadata">): ArchiveState | undefined {

@@ -1,9 +1,9 @@
 /** Builds the archive's fields of status.backup. Pure. */
-import type { ClusterStatusContext, ClusterStatus } from "../../run/status/facts";
-import type { ObservedArchiver } from "../../run/observedBackups";
+import type { ClusterStatusContext, ClusterStatus } from "../../core/run/status/facts";
+import type { ObservedArchiver } from "../../core/run/observedBackups";
 import { computeArchiveLagMs, getArchivedUntilMs } from "./lag";
 import { getStateIfRecoveryWindowKnown } from "./state";
-import { formatRfc3339 } from "../../../kube/time";
+import { formatRfc3339 } from "../../../lib/kube/time";
 
 type BackupStatus = NonNullable<ClusterStatus["backup"]>;
 

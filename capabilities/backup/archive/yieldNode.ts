@@ -4,7 +4,7 @@
  * scheduled, and then follows it. Pure.
  */
 import { LABEL } from "../../../api/kinds/labels";
-import type { Pod } from "../../../kube/objects";
+import type { Pod } from "../../../lib/kube/objects";
 
 /** A Job that is still pending after this long is blocked by something else, so archiving resumes. */
 const MAX_YIELD_MS = 300_000;

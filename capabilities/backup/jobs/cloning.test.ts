@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { planCloneJob } from "./cloning";
 
 const primary = { host: "old-primary.east.svc", port: 3306 };

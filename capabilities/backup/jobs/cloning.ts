@@ -5,9 +5,9 @@ import { getMysqlSeriesName } from "../../../api/mysql/versions";
 import { MYSQL_PORT } from "../../../api/wire/agent";
 import type { CloneJobConfig } from "../../../api/wire/clone";
 import { POD_PATHS } from "../../../api/wire/paths";
-import type { DefaultedCluster } from "../../cluster/cluster";
-import { mountReadOnly, buildSecretVolume, type PodVolumes } from "../../cluster/pods/volumes";
-import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../../run/otherSite";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { mountReadOnly, buildSecretVolume, type PodVolumes } from "../../core/cluster/pods/volumes";
+import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../../core/run/sourceCluster";
 
 export interface CloneJobPlan {
   readonly config: CloneJobConfig;

@@ -4,9 +4,9 @@
  */
 import type { KeyringSecretConfig } from "../../../api/wire/backups";
 import { POD_PATHS } from "../../../api/wire/paths";
-import type { DefaultedCluster } from "../../cluster/cluster";
-import { KEYRING_MEMORY_VOLUME, buildKeyringSecretVolume } from "../../cluster/keyring";
-import type { PodVolumes } from "../../cluster/pods/volumes";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { KEYRING_MEMORY_VOLUME, buildKeyringSecretVolume } from "../../core/cluster/keyring";
+import type { PodVolumes } from "../../core/cluster/pods/volumes";
 
 interface JobParts {
   /** Merged into the Job's configuration. */

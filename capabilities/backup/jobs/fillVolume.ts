@@ -6,12 +6,12 @@ import type { V1Affinity } from "@kubernetes/client-node";
 import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
-import type { DefaultedCluster } from "../../cluster/cluster";
-import { buildDataClaimTemplate } from "../../cluster/dataClaim";
-import { withDefaultResourceLimits, buildMysqlResources } from "../../cluster/pods/resources";
-import { recordKubeEvents } from "../../../kube/events";
-import { buildClusterOwnerReference, type KubeObject, type KubeObjectRef } from "../../../kube/objects";
-import type { ReconcileContext } from "../../run/context";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { buildDataClaimTemplate } from "../../core/cluster/dataClaim";
+import { withDefaultResourceLimits, buildMysqlResources } from "../../core/cluster/pods/resources";
+import { recordKubeEvents } from "../../../lib/kube/events";
+import { buildClusterOwnerReference, type KubeObject, type KubeObjectRef } from "../../../lib/kube/objects";
+import type { ReconcileContext } from "../../core/run/context";
 import { overrideClusterImage } from "./cloning";
 import {
   RESTORE_JOB_DEADLINE_SECONDS,
@@ -22,8 +22,8 @@ import {
   type BackupJobInput,
 } from "./jobs";
 import { ensureJobDependencies, ensureJob, grantProgressReporting, readJob, removeJob } from "./launch";
-import { observeJob } from "./look";
-import type { ResolvedBackupStore } from "./places";
+import { observeJob } from "./observe";
+import type { ResolvedBackupStore } from "./stores";
 import { describeJobProgress, type SuccessfulJobResult } from "./progress";
 import { buildClaimSpecFromSnapshot, type ReadyVolumeSnapshot } from "./snapshots";
 

@@ -5,15 +5,15 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_ENV, POD_PATHS, REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import type { DefaultedCluster } from "../../cluster/cluster";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
 import {
   buildPodTemplate,
   inheritMemberPodOptions,
   buildDownwardApiEnvVar,
   type BundleContainerDefinition,
   type PodDefinition,
-} from "../../cluster/pods/pod";
-import { SECRET_FILE_MODE } from "../../cluster/pods/security";
+} from "../../core/cluster/pods/pod";
+import { SECRET_FILE_MODE } from "../../core/cluster/pods/security";
 import {
   buildAnnotationVolumeItem,
   buildMysqldVolumes,
@@ -21,10 +21,10 @@ import {
   buildSecretVolume,
   mountWritable,
   type PodVolumes,
-} from "../../cluster/pods/volumes";
-import type { ControllerSettings } from "../../cluster/settings";
-import type { TypedKubeObject, KubeObject, OwnerReference } from "../../../kube/objects";
-import { buildStoreVolumes, type ResolvedBackupStore } from "./places";
+} from "../../core/cluster/pods/volumes";
+import type { ControllerSettings } from "../../core/cluster/settings";
+import type { TypedKubeObject, KubeObject, OwnerReference } from "../../../lib/kube/objects";
+import { buildStoreVolumes, type ResolvedBackupStore } from "./stores";
 import { buildJobKeyringSettings } from "./encryption";
 import { addStoreVolumeAffinity, buildStoreClaimLabel } from "./sameNode";
 

@@ -1,8 +1,8 @@
 /** An error of a backup or of the archive stays visible until what failed has succeeded. */
 import { beforeEach, expect, test } from "vitest";
-import type { KubeObject } from "../../../kube/objects";
-import { ArchiveTestHarness } from "../../../testkit/controller/playedArchive";
-import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 
 let w: ArchiveTestHarness;
 beforeEach(async () => {

@@ -5,19 +5,19 @@
  */
 import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import { isStoreCredential } from "../../../api/wire/storeKeys";
-import { isDefinitiveApiRejection } from "../../../kube/errors";
+import { isDefinitiveApiRejection } from "../../../lib/kube/errors";
 import {
   toObjectRef,
   type KubeObject,
   type OwnerReference,
   type Pod,
   type Secret,
-} from "../../../kube/objects";
-import type { KubeClient } from "../../../kube/port";
+} from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
 import { getJobServiceAccountName, type Job, type BackupJobInput } from "./jobs";
-import { buildStoreConfig, getStoreSecretNames } from "./places";
-import { findPodOwnedByJob } from "./seen";
-import { getErrorMessage } from "../../../api/kinds/errorText";
+import { buildStoreConfig, getStoreSecretNames } from "./stores";
+import { findPodOwnedByJob } from "./jobState";
+import { getErrorMessage } from "../../../lib/errorMessage";
 
 type JobClient = Pick<KubeClient, "get" | "create" | "patch">;
 type LaunchInput = Pick<BackupJobInput, "name" | "namespace" | "store">;

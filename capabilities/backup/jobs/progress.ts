@@ -2,7 +2,7 @@
 import type { JobProgress } from "../../../api/wire/jobProgress";
 import type { BackupJobResult } from "../../../api/wire/backups";
 import { formatQuantity } from "../../../api/kinds/quantity";
-import type { BackupJobState } from "./seen";
+import type { BackupJobState } from "./jobState";
 
 export type SuccessfulJobResult = Exclude<BackupJobResult, { readonly error: string }>;
 

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import type { V1Affinity, V1PodAffinityTerm } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
-import type { ResolvedBackupStore } from "./places";
+import type { ResolvedBackupStore } from "./stores";
 
 /** A claim's name can exceed this limit. */
 const MAX_LABEL_VALUE_LENGTH = 63;

@@ -4,10 +4,10 @@ import { resolveGroupSpec } from "../../../api/plan/groups";
 import { INSTANCES_GROUP } from "../../../api/kinds/members";
 import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { selectScratchStorageClass, type StorageClass } from "../../../api/plan/scratchClass";
-import type { DefaultedCluster } from "../../cluster/cluster";
-import type { ObservedInstance } from "../../cluster/instance";
-import type { KubeObject } from "../../../kube/objects";
-import type { KubeClient } from "../../../kube/port";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
 
 /** The copy grows slightly when mysqld starts on it. */
 const SIZE_MARGIN = 1.2;

@@ -3,13 +3,13 @@
  * Users can delete snapshots, so each is looked up before it is used.
  */
 import type { V1PersistentVolumeClaimSpec, V1Volume } from "@kubernetes/client-node";
-import type { RbacPermission } from "../../../api/kinds/rights";
+import type { RbacPermission } from "../../../api/kinds/permissions";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { selectScratchStorageClass, type StorageClass } from "../../../api/plan/scratchClass";
-import { isUnknownKindError } from "../../../kube/errors";
-import type { KubeObject, KubeObjectRef } from "../../../kube/objects";
-import type { KubeClient } from "../../../kube/port";
-import { mountWritable, type PodVolumes } from "../../cluster/pods/volumes";
+import { isUnknownKindError } from "../../../lib/kube/errors";
+import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
+import { mountWritable, type PodVolumes } from "../../core/cluster/pods/volumes";
 
 const GROUP = "snapshot.storage.k8s.io";
 export const VOLUME_SNAPSHOT_TYPE = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshot" } as const;

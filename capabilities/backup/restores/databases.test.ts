@@ -5,10 +5,10 @@
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { HEALTHY_REASON } from "../../../api/kinds/conditions";
-import { expectToMatchGoldenFile } from "../../../testkit/controller/fakes";
-import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
-import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
-import type { KubeObject } from "../../../kube/objects";
+import { expectToMatchGoldenFile } from "../../../test/kit/controller/fakes";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
+import type { KubeObject } from "../../../lib/kube/objects";
 
 let w: RestoreTestHarness;
 beforeEach(async () => {

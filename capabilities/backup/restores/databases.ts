@@ -5,8 +5,8 @@
  */
 import type { DatabaseRestoreConfig } from "../../../api/wire/backups";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
-import { deriveRestoreId } from "../../../api/wire/setAside";
-import type { ObservedInstance } from "../../cluster/instance";
+import { deriveRestoreId } from "../../../api/wire/stagingDatabases";
+import type { ObservedInstance } from "../../core/cluster/instance";
 import {
   BACKUP_POD_PATHS,
   RESTORE_JOB_RESOURCES,
@@ -18,16 +18,16 @@ import {
 import { ensureJob } from "../jobs/launch";
 import { ensureFullStop } from "../jobs/progress";
 import { findScratchStorageClass, buildScratchVolume } from "../jobs/scratch";
-import { emitRecordEvent, writeRecordStatus } from "../../records/store";
-import type { ReconcileContext } from "../../run/context";
-import { runDatabaseSwapStep, removeDatabaseSwapJob, checkDatabaseSwapStep } from "./exchangeJob";
+import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
+import type { ReconcileContext } from "../../core/run/context";
+import { runDatabaseSwapStep, removeDatabaseSwapJob, checkDatabaseSwapStep } from "./databaseSwapJob";
 import {
   finishRestore,
   listPreRestoreDatabases,
   recordRestoreWait,
   recordRestoreProgress,
   releaseDeletedRestore,
-} from "./follow";
+} from "./report";
 import type { RestoreRecordStore } from "./kind";
 import { ensureRestoreUser, mountRestoreUserSecret, deleteRestoreUser } from "./login";
 import { describeRestoreOrigin } from "./origin";
@@ -45,7 +45,7 @@ import {
   buildAbandonedDatabaseRestoreStatus,
   buildPreparedRestoreStatus,
   buildRestoreRetryStatus,
-} from "./record";
+} from "./status";
 import { RESTORE_UNRESPONSIVE_TIMEOUT_MS } from "./swap";
 
 interface RestoreContext {

@@ -7,12 +7,12 @@ import { HEALTHY_REASON } from "../../../api/kinds/conditions";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
-import type { KubeObject, KubeObjectRef } from "../../../kube/objects";
-import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
-import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
-import { buildSampleCluster } from "../../../testkit/controller/fakes";
-import { SAMPLE_VOTER_NAMES } from "../../../testkit/controller/playedCluster";
-import { reconcileCluster } from "../../run/reconcile";
+import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { reconcileCluster } from "../../core/run/reconcile";
 import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
 
 const MAX_RECONCILES = 40;

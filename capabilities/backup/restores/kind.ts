@@ -5,11 +5,11 @@ import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlre
 import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { ValidationProblem } from "../../../api/kinds/problem";
-import type { RbacPermission } from "../../../api/kinds/rights";
-import { withoutThirdPartyMetadata } from "../../../kube/trim";
-import type { RecordKindDefinition } from "../../records/kind";
-import type { OpenRecordIndex } from "../../records/openRecords";
-import type { ClusterRecordStore } from "../../records/store";
+import type { RbacPermission } from "../../../api/kinds/permissions";
+import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
+import type { RecordKindDefinition } from "../../core/records/kind";
+import type { OpenRecordIndex } from "../../core/records/openRecords";
+import type { ClusterRecordStore } from "../../core/records/store";
 
 /** Repeats the admission webhook's validation of a restore against its cluster. */
 export type RestoreValidator = (restore: MySQLRestore, cluster: MySQLCluster) => readonly ValidationProblem[];

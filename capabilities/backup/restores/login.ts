@@ -7,11 +7,11 @@ import { buildClusterLabels } from "../../../api/kinds/labels";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { MYSQLUSER_KIND, type MySQLUser } from "../../../api/kinds/mysqluser";
 import { API_VERSION } from "../../../api/kinds/names";
-import { deriveRestoreId } from "../../../api/wire/setAside";
-import { mountReadOnly, buildSecretVolume, type PodVolumes } from "../../cluster/pods/volumes";
+import { deriveRestoreId } from "../../../api/wire/stagingDatabases";
+import { mountReadOnly, buildSecretVolume, type PodVolumes } from "../../core/cluster/pods/volumes";
 import { BACKUP_POD_PATHS, buildJobName } from "../jobs/jobs";
-import type { KubeObject, KubeObjectRef } from "../../../kube/objects";
-import type { ReconcileContext } from "../../run/context";
+import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
+import type { ReconcileContext } from "../../core/run/context";
 import { buildRestoreUserGrants } from "./loginGrants";
 import { getRestoreJobOwner } from "./prepare";
 

@@ -5,8 +5,8 @@
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { KubeObject } from "../../../kube/objects";
-import type { ReconcileContext } from "../../run/context";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { ReconcileContext } from "../../core/run/context";
 
 const CLUSTER_ID_PATTERN = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 

@@ -10,9 +10,9 @@ import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { formatStoreUrl } from "../../../api/kinds/storePlace";
-import { parseNamespacedClusterName } from "../../run/otherCluster";
-import { findReplicationSourceCluster, findLocalSourceCluster } from "../../run/otherSite";
+import { formatStoreUrl } from "../../../api/kinds/storeLocation";
+import { parseNamespacedClusterName } from "../../core/run/siteClients";
+import { findReplicationSourceCluster, findLocalSourceCluster } from "../../core/run/sourceCluster";
 import {
   BACKUP_POD_PATHS,
   RESTORE_JOB_RESOURCES,
@@ -31,16 +31,20 @@ import {
   readJob,
   removeJob,
 } from "../jobs/launch";
-import { observeJob } from "../jobs/look";
-import { buildStoreConfig } from "../jobs/places";
+import { observeJob } from "../jobs/observe";
+import { buildStoreConfig } from "../jobs/stores";
 import { describeRestoreProgress, type SuccessfulJobResult } from "../jobs/progress";
 import { mountSnapshotVolume, buildEphemeralSnapshotVolume, SNAPSHOT_MOUNT_PATH } from "../jobs/snapshots";
-import { resolveRestoreSource, type RestoreSourceLookup, type ResolvedRestoreSource } from "../jobs/source";
-import type { PodVolumes } from "../../cluster/pods/volumes";
-import type { OwnerReference } from "../../../kube/objects";
-import type { ReconcileContext } from "../../run/context";
+import {
+  resolveRestoreSource,
+  type RestoreSourceLookup,
+  type ResolvedRestoreSource,
+} from "../jobs/restoreSource";
+import type { PodVolumes } from "../../core/cluster/pods/volumes";
+import type { OwnerReference } from "../../../lib/kube/objects";
+import type { ReconcileContext } from "../../core/run/context";
 import { planCloneJob, overrideClusterImage, type CloneJobPlan } from "../jobs/cloning";
-import { describeVolumeNodeConflict } from "./apart";
+import { describeVolumeNodeConflict } from "./volumeNodeConflict";
 
 /** `waitsFor` and `message` are for display only. */
 export type RestorePreparationState =

@@ -5,37 +5,37 @@
 import { agentKeepsAccountsOnRestore } from "../../../api/wire/earlierReleases";
 import { randomUUID } from "node:crypto";
 import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../../api/wire/restore";
-import { getErrorMessage } from "../../../api/kinds/errorText";
+import { getErrorMessage } from "../../../lib/errorMessage";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
-import { getAgentAddress } from "../../../agentClient/agents";
-import { isStopRequested } from "../../cluster/cluster";
+import { getAgentAddress } from "../../../lib/agentClient/client";
+import { isStopRequested } from "../../core/cluster/cluster";
 import {
   getRecordStoreFromContext,
   readOpenRecords,
   emitRecordEvent,
   writeRecordStatus,
-} from "../../records/store";
-import type { ReconcileContext } from "../../run/context";
-import type { ObservedClusterState } from "../../run/observed";
-import { describePendingDisruption } from "../../run/pendingEffects";
-import { describeScalingWait } from "../../run/status/scaling";
+} from "../../core/records/store";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import { describePendingDisruption } from "../../core/run/pendingEffects";
+import { describeScalingWait } from "../../core/run/status/scaling";
 import { ensureFullStop } from "../jobs/progress";
-import { chooseRestoreInstance } from "./choose";
+import { chooseRestoreInstance } from "./chooseInstance";
 import {
   startDatabaseRestore,
   advanceDatabaseRestore,
   isDatabaseRestore,
   cleanUpDeletedDatabaseRestore,
 } from "./databases";
-import { finishRestore, recordRestoreWait, recordRestoreProgress, releaseDeletedRestore } from "./follow";
+import { finishRestore, recordRestoreWait, recordRestoreProgress, releaseDeletedRestore } from "./report";
 import {
   isRestoreInProgress,
   isRestoreAwaitingCleanup,
   type RestoreReconcilerDependencies,
   type RestoreRecordStore,
 } from "./kind";
-import { findStoreVolumeNode } from "./near";
+import { findStoreVolumeNode } from "./storeAffinity";
 import { describeRestoreOrigin } from "./origin";
 import { removeRestoreJob, resolveRestoreData, prepareRestoredData } from "./prepare";
 import {
@@ -46,7 +46,7 @@ import {
   buildPreparedRestoreStatus,
   buildSwapCancelledStatus,
   buildInProgressRestoreStatus,
-} from "./record";
+} from "./status";
 import {
   decideStepBeforeDataSwap,
   decideStepDuringDataSwap,

@@ -5,15 +5,15 @@
  */
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatValidationProblem } from "../../../api/kinds/problem";
-import type { ControllerLogger } from "../../../kube/log";
-import type { KubeClient } from "../../../kube/port";
-import { OpenRecordIndex } from "../../records/openRecords";
-import { getRecordStore, getRecordStoreFromContext, readOpenRecords } from "../../records/store";
-import { resyncRecords } from "../../records/sweep";
-import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../../run/reconciler";
-import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../../run/pace";
+import type { ControllerLogger } from "../../../lib/kube/log";
+import type { KubeClient } from "../../../lib/kube/port";
+import { OpenRecordIndex } from "../../core/records/openRecords";
+import { getRecordStore, getRecordStoreFromContext, readOpenRecords } from "../../core/records/store";
+import { resyncRecords } from "../../core/records/resync";
+import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../../core/run/reconciler";
+import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
 import { isDatabaseRestore } from "./databases";
-import { finishRestore, recordRestoreWait, releaseDeletedRestore } from "./follow";
+import { finishRestore, recordRestoreWait, releaseDeletedRestore } from "./report";
 import {
   isRestoreInProgress,
   isRestoreAwaitingCleanup,
@@ -23,7 +23,7 @@ import {
   type RestoreRecordStore,
 } from "./kind";
 import { deleteRestoreUser } from "./login";
-import { BACKUP_JOB_PERMISSIONS } from "../jobs/rights";
+import { BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
 import { reconcileRestores } from "./reconcile";
 import { isClosedForDataSwap, isDataSwapRequested } from "./swap";
 

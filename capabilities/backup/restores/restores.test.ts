@@ -2,11 +2,11 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { rejectField } from "../../../api/kinds/problem";
-import { createTestReconcilers } from "../../../testkit/controller/reconcilers";
-import type { Pod } from "../../../kube/objects";
-import { expectToMatchGoldenFile } from "../../../testkit/controller/fakes";
-import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
-import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
+import { createTestReconcilers } from "../../../test/kit/controller/reconcilers";
+import type { Pod } from "../../../lib/kube/objects";
+import { expectToMatchGoldenFile } from "../../../test/kit/controller/fakes";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
 
 let w: RestoreTestHarness;
 beforeEach(async () => {

@@ -6,9 +6,9 @@
 import { agentReportsClosedState } from "../../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
-import type { ObservedInstance } from "../../cluster/instance";
-import { reportsPrimaryRole } from "../../cluster/members/leadership";
-import type { ClusterMembers } from "../../cluster/members/members";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
+import type { ClusterMembers } from "../../core/cluster/members/members";
 
 export interface DataSwapInput {
   readonly restore: MySQLRestore;

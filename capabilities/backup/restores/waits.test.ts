@@ -5,10 +5,10 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
-import { buildSampleCluster } from "../../../testkit/controller/fakes";
-import { SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
-import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
-import { KubeError } from "../../../kube/port";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
+import { KubeError } from "../../../lib/kube/port";
 
 let w: RestoreTestHarness;
 beforeEach(() => {

@@ -25,7 +25,7 @@
 {{- end }}
 {{- end }}
 
-{{/* Namespace selector of the webhooks; see scripts/install/webhooks.ts. */}}
+{{/* Namespace selector of the webhooks; see cli/install/webhooks.ts. */}}
 {{- define "porpoise.watched" -}}
 key: kubernetes.io/metadata.name
 {{- if .Values.watchNamespaces }}
@@ -42,7 +42,7 @@ values:
 {{- end }}
 {{- end }}
 
-{{/* Namespaces in which agents run; see scripts/install/network.ts. */}}
+{{/* Namespaces in which agents run; see cli/install/networkPolicies.ts. */}}
 {{- define "porpoise.agentNamespaces" -}}
 {{- if .Values.watchNamespaces }}
 matchExpressions:
@@ -59,7 +59,7 @@ matchExpressions:
 {{- end }}
 {{- end }}
 
-{{/* Sources and ports allowed to reach the webhooks; see scripts/install/network.ts. */}}
+{{/* Sources and ports allowed to reach the webhooks; see cli/install/networkPolicies.ts. */}}
 {{- define "porpoise.webhookIngress" -}}
 - ports:
   - protocol: TCP

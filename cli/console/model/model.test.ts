@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { load } from "js-yaml";
 import { describe, expect, test } from "vitest";
 import { computeCommitLatencies, appendToMetricsHistory, computeCommitRates } from "./rates";
-import { buildRecoveryWindow, findNearestRestorableTime } from "./restorable";
+import { buildRecoveryWindow, findNearestRestorableTime } from "./recoveryWindow";
 import { collapseSuccessfulBackups, buildTimeline } from "./timeline";
 import type { ClusterDetailsResponse, LiveClusterMetrics } from "./wire";
 

@@ -1,5 +1,5 @@
 /** Derives rates from the counters of consecutive polls. */
-import type { ChartSample } from "./curve";
+import type { ChartSample } from "./chart";
 import type { LiveClusterMetrics, LiveMemberMetrics } from "./wire";
 
 export const METRICS_HISTORY_MS = 5 * 60_000;

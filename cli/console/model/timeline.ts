@@ -1,7 +1,7 @@
 /** Merges failovers, operations, restores, backups, events and scheduled actions into one timeline. */
 import type { PorpoiseResource } from "../../../api/kinds/object";
 import { getVisibleItems, getEventTimestamp } from "../../plugin/status/accessors";
-import type { StoredKubeEvent } from "../../../kube/events";
+import type { StoredKubeEvent } from "../../../lib/kube/events";
 import type { ClusterDetailsResponse } from "./wire";
 
 export type TimelineCategory = "failover" | "operation" | "restore" | "backup" | "event" | "plan";

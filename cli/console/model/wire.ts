@@ -1,7 +1,7 @@
 /** Types exchanged between the console's server and its page. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { TopStatementsReport } from "../../../api/wire/statements";
-import type { ClusterWithRelatedResources, ResourceListResult } from "../../plugin/status/facts";
+import type { ClusterWithRelatedResources, ResourceListResult } from "../../plugin/status/clusterResources";
 
 export interface ClusterListResponse {
   readonly nowMs: number;

@@ -1,13 +1,13 @@
 /** The details page of one cluster. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { formatAge } from "../../plugin/frame/times";
+import { formatAge } from "../../plugin/framework/times";
 import { getClusterPhaseTone } from "../../plugin/status/accessors";
-import { buildReplicationSourceRows } from "../../plugin/status/follows";
-import { listClusterProblems } from "../../plugin/status/waits";
+import { buildReplicationSourceRows } from "../../plugin/status/replicationSource";
+import { listClusterProblems } from "../../plugin/status/problems";
 import { appendToMetricsHistory } from "../model/rates";
 import type { ClusterDetailsResponse, LiveClusterMetrics } from "../model/wire";
-import { LiveMetricCharts } from "./curves";
+import { LiveMetricCharts } from "./charts";
 import { MemberTopology } from "./members";
 import {
   StatusDot,
@@ -17,11 +17,11 @@ import {
   TimestampLabel,
   ErrorBanner,
   LoadingIndicator,
-} from "./parts";
-import { RecoveryWindowPicker } from "./restorable";
+} from "./components";
+import { RecoveryWindowPicker } from "./recoveryWindow";
 import { buildClusterPageLink, type ConsoleRoute } from "./routes";
-import { buildQueryString, usePolling } from "./server";
-import { TopQueriesSection } from "./statements";
+import { buildQueryString, usePolling } from "./client";
+import { TopQueriesSection } from "./topQueries";
 import { ClusterTimeline } from "./timeline";
 
 export function ClusterPage({ route }: { readonly route: ConsoleRoute }): JSX.Element {

@@ -2,13 +2,13 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { formatAge } from "../../plugin/frame/times";
+import { formatAge } from "../../plugin/framework/times";
 import { getVisibleItems, getClusterPhaseTone } from "../../plugin/status/accessors";
-import { listClusterProblems } from "../../plugin/status/waits";
+import { listClusterProblems } from "../../plugin/status/problems";
 import type { ClusterListResponse } from "../model/wire";
-import { StatusDot, MainContent, NoticeBanner, ErrorBanner, LoadingIndicator } from "./parts";
+import { StatusDot, MainContent, NoticeBanner, ErrorBanner, LoadingIndicator } from "./components";
 import { buildClusterPageLink, buildRouteLink } from "./routes";
-import { usePolling } from "./server";
+import { usePolling } from "./client";
 
 const [FAST_POLL_MS, SLOW_POLL_MS] = [3_000, 30_000];
 /** With more clusters than this, each poll reads megabytes from the API server. */

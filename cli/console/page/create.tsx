@@ -3,9 +3,9 @@ import type { JSX } from "preact";
 import { CREATE_CLUSTER_PROMPTS, type CreateClusterField } from "../../plugin/create/cluster";
 import type { ClusterListResponse } from "../model/wire";
 import { TextField } from "./fields";
-import { MainContent, LoadingIndicator } from "./parts";
-import { usePolling } from "./server";
-import { ActionFormPage } from "./task";
+import { MainContent, LoadingIndicator } from "./components";
+import { usePolling } from "./client";
+import { ActionFormPage } from "./actionForm";
 
 export function CreateClusterForm(): JSX.Element {
   const { data, error } = usePolling<ClusterListResponse>("overview", 60_000);

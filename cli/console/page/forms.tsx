@@ -2,14 +2,14 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { applyClusterDefaults } from "../../../api/kinds/mysqlcluster";
-import { formatOptionLines } from "../model/change";
+import { formatOptionLines } from "../model/specPatch";
 import type { ClusterDetailsResponse } from "../model/wire";
 import { RadioGroup, TextField, type FormValues } from "./fields";
-import { MainContent, ErrorBanner, LoadingIndicator } from "./parts";
+import { MainContent, ErrorBanner, LoadingIndicator } from "./components";
 import { buildClusterPageLink, type ConsoleRoute } from "./routes";
-import { buildQueryString, usePolling } from "./server";
+import { buildQueryString, usePolling } from "./client";
 import { RestoreForm } from "./restore";
-import { ActionFormPage, createActionRequestBuilder } from "./task";
+import { ActionFormPage, createActionRequestBuilder } from "./actionForm";
 
 export interface ClusterFormProps {
   readonly facts: ClusterDetailsResponse;

@@ -1,14 +1,14 @@
 /** Entry point of the console's web page. */
 import { render, type JSX } from "preact";
 import type { KubeContextResponse } from "../model/wire";
-import { ActionProgressPage } from "./act";
+import { ActionProgressPage } from "./actionProgress";
 import { ClusterPage } from "./cluster";
 import { ClusterListPage } from "./clusters";
-import { FollowUpActionForm, isFollowUpAction } from "./conclude";
+import { FollowUpActionForm, isFollowUpAction } from "./followUp";
 import { CreateClusterForm } from "./create";
 import { ClusterFormPage, hasClusterForm } from "./forms";
 import { useRoute, type ConsoleRoute } from "./routes";
-import { usePolling } from "./server";
+import { usePolling } from "./client";
 
 function App(): JSX.Element {
   const route = useRoute();

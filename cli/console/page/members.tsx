@@ -2,10 +2,10 @@
 import { formatVolumeSize } from "../../plugin/status/accessors";
 import type { JSX } from "preact";
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
-import { formatAge } from "../../plugin/frame/times";
+import { formatAge } from "../../plugin/framework/times";
 import { computeVolumeUsage } from "../model/rates";
 import type { LiveClusterMetrics, LiveMemberMetrics } from "../model/wire";
-import { StatusDot } from "./parts";
+import { StatusDot } from "./components";
 
 type Member = MySQLClusterStatusMembersItem;
 

@@ -1,13 +1,13 @@
 /** The restore form, which selects the source and the destination. */
 import type { JSX } from "preact";
 import { getVisibleItems } from "../../plugin/status/accessors";
-import { buildRecoveryWindow, type RecoveryWindow } from "../model/restorable";
+import { buildRecoveryWindow, type RecoveryWindow } from "../model/recoveryWindow";
 import type { ClusterDetailsResponse } from "../model/wire";
-import type { ConsoleActionRequest } from "../model/wish";
+import type { ConsoleActionRequest } from "../model/actions";
 import { RadioGroup, TextField, type FormValues, type FormState } from "./fields";
-import { formatLocalTime } from "./parts";
+import { formatLocalTime } from "./components";
 import { buildClusterPageLink, type ConsoleRoute } from "./routes";
-import { ActionFormPage, createActionRequestBuilder } from "./task";
+import { ActionFormPage, createActionRequestBuilder } from "./actionForm";
 
 /** Formats a time for a datetime-local input, which uses the browser's time zone. */
 function formatDateTimeInput(ms: number): string {

@@ -1,10 +1,10 @@
 /** Shows past, running and scheduled activity, newest first. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatShortDuration } from "../../plugin/frame/times";
+import { formatShortDuration } from "../../plugin/framework/times";
 import { collapseSuccessfulBackups, buildTimeline, type TimelineEntry } from "../model/timeline";
 import type { ClusterDetailsResponse } from "../model/wire";
-import { StatusDot, formatLocalTime } from "./parts";
+import { StatusDot, formatLocalTime } from "./components";
 import { buildClusterPageLink } from "./routes";
 
 const MAX_COLLAPSED_ENTRIES = 12;

@@ -1,17 +1,17 @@
 /** Tests the console's server over HTTP, with a fake API server. */
 import { request, type IncomingHttpHeaders } from "node:http";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { buildSampleCluster } from "../../../testkit/controller/fakes";
-import { PLUGIN_ACTION_CLUSTER_SPEC } from "../../../testkit/plugin/acts";
-import { FakeCliKubeApi } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { PLUGIN_ACTION_CLUSTER_SPEC } from "../../../test/kit/plugin/sampleActions";
+import { FakeCliKubeApi } from "../../../test/kit/plugin/cliHarness";
 import type { ClusterListResponse, TopQueriesResponse } from "../model/wire";
 import type {
   ActionProgressResponse,
   AppliedResourceRef,
   DryRunResponse,
   ConsoleActionRequest,
-} from "../model/wish";
-import { startConsole } from "./room";
+} from "../model/actions";
+import { startConsole } from "./app";
 import type { RunningConsoleServer } from "./server";
 import { AdmissionWarningCollector } from "./warnings";
 

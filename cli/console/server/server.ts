@@ -2,10 +2,10 @@
 import { randomBytes } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { CLI_EXIT_CODES, CliError, toCliError } from "../../plugin/frame/failure";
+import { CLI_EXIT_CODES, CliError, toCliError } from "../../plugin/framework/errors";
 import type { ConsolePageFiles, ConsoleErrorResponse } from "../model/wire";
-import { appendPermissionHint } from "../model/refusal";
-import { buildConsoleLoginUrl, authenticateConsoleRequest, type ConsoleAuthSecrets } from "./entrance";
+import { appendPermissionHint } from "../model/apiErrors";
+import { buildConsoleLoginUrl, authenticateConsoleRequest, type ConsoleAuthSecrets } from "./auth";
 
 /** Forbids content from other hosts, inline code and framing. */
 const CONTENT_SECURITY_POLICY =

@@ -3,8 +3,8 @@ import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcl
 import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { getErrorMessage } from "../../../api/kinds/errorText";
-import { createUsageError } from "../frame/failure";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { createUsageError } from "../framework/errors";
 
 const { instances, storage, resources } = MySQLClusterDefaults;
 

@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { isatty } from "node:tty";
-import { getErrorMessage } from "../../../api/kinds/errorText";
-import { CliError } from "../frame/failure";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { CliError } from "../framework/errors";
 import type { KubeconfigClusterEntry, KubeconfigExecEntry } from "./file";
 import type { EnvironmentVariables } from "./resolve";
 

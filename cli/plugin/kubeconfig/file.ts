@@ -1,8 +1,8 @@
 /** Parses one kubeconfig file. */
 import { dirname, resolve, sep } from "node:path";
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
-import { isJsonObject } from "../../../api/kinds/isMap";
-import { CliError } from "../frame/failure";
+import { isJsonObject } from "../../../lib/isJsonObject";
+import { CliError } from "../framework/errors";
 
 export interface KubeconfigClusterEntry {
   readonly server?: string;

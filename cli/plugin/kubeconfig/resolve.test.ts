@@ -1,11 +1,11 @@
-/** The rules that test/process/kubeconfig.test.ts cannot compare with kubectl, because they need a pod. */
+/** The rules that test/process/plugin/kubeconfig.test.ts cannot compare with kubectl, because they need a pod. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { parseCommandLine } from "../frame/commandLine";
-import { buildKubectlConnectionFlags } from "../frame/kubectl";
-import { helpCommand } from "../verbs/help";
+import { parseCommandLine } from "../framework/commandLine";
+import { buildKubectlConnectionFlags } from "../framework/kubectl";
+import { helpCommand } from "../commands/help";
 import { resolveKubeconfig } from "./resolve";
 
 const folder = mkdtempSync(join(tmpdir(), "service-account-"));

@@ -1,13 +1,13 @@
 /**
- * Chooses the API server, user and namespace by kubectl's rules. test/process/kubeconfig.test.ts compares the
+ * Chooses the API server, user and namespace by kubectl's rules. test/process/plugin/kubeconfig.test.ts compares the
  * result with kubectl's own.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { delimiter, join } from "node:path";
-import { getErrorMessage } from "../../../api/kinds/errorText";
-import { CliError, createUsageError } from "../frame/failure";
-import type { GlobalFlagValues } from "../frame/switches";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { CliError, createUsageError } from "../framework/errors";
+import type { GlobalFlagValues } from "../framework/flags";
 import {
   parseKubeconfig,
   type KubeconfigClusterEntry,
@@ -159,7 +159,7 @@ function readPodTarget(
   if (!host || !port || !existsSync(tokenFile)) return undefined;
   return {
     context: "inClusterContext",
-    // kube/connection.ts recognises this name, and does not use HTTPS_PROXY for it.
+    // lib/kube/connection.ts recognises this name, and does not use HTTPS_PROXY for it.
     clusterName: "inCluster",
     namespace: POD_NAMESPACE || (existsSync(namespaceFile) ? readFileSync(namespaceFile, "utf8").trim() : ""),
     cluster: {

@@ -2,9 +2,9 @@
 import { listDeclaredMembers } from "../../../api/kinds/members";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
-import { KubeError } from "../../../kube/port";
-import { toCliError } from "../frame/failure";
-import type { CliKubeClient, CliHost } from "../frame/verb";
+import { KubeError } from "../../../lib/kube/port";
+import { toCliError } from "../framework/errors";
+import type { CliKubeClient, CliHost } from "../framework/command";
 import { isLaterTimestamp, parsePodLogLine, mergeLogsByTime, type MemberLogLine } from "./lines";
 
 export interface PodLogSource {

@@ -4,8 +4,8 @@ import type {
   QuorumRecoveryPlan,
   QuorumRecoveryRequest,
 } from "../../../api/wire/recovery";
-import { callAgentViaExec, type ClusterMemberRef } from "../frame/agent";
-import type { CommandInvocation } from "../frame/verb";
+import { callAgentViaExec, type ClusterMemberRef } from "../framework/agent";
+import type { CommandInvocation } from "../framework/command";
 import type { RecoveryPlanResponse } from "./plans";
 
 type RecoverResponse = Partial<QuorumRecoveryPlan & QuorumRecoveryResult & { readonly reason: string }>;

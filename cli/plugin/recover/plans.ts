@@ -2,7 +2,7 @@
 import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
 import type { QuorumRecoveryPlan } from "../../../api/wire/recovery";
 import { getInstanceName } from "../../../api/kinds/names";
-import { formatTextTable } from "../frame/output";
+import { formatTextTable } from "../framework/output";
 
 /**
  * Holds a plan, the agent's reason for rejecting the request (`refused`), or a connection error (`silent`).

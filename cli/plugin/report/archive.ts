@@ -1,7 +1,7 @@
 /** Packs the diagnostic report into a .tar.gz file. */
 import { gzipSync } from "node:zlib";
 import { pack } from "tar-stream";
-import type { DiagnosticFile } from "./gather";
+import type { DiagnosticFile } from "./collect";
 
 /** @param folder the archive's top-level directory */
 export async function buildReportArchive(

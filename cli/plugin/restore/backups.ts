@@ -3,7 +3,7 @@ import { coversAllDatabases, type MySQLBackup } from "../../../api/kinds/mysqlba
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
 import { hasGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { CLI_EXIT_CODES, CliError } from "../frame/failure";
+import { CLI_EXIT_CODES, CliError } from "../framework/errors";
 
 /** The point up to which binary logs are replayed. If undefined, none are replayed. */
 export type PointInTimeTarget = MySQLRestoreSpec["to"];

@@ -4,14 +4,14 @@ import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { MYSQLCLUSTER_KIND, type MySQLCluster, type MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
-import { formatNameTimestamp } from "../acts/names";
+import { formatNameTimestamp } from "../actions/names";
 import {
   buildFailedProgress,
   buildRunningProgress,
   buildSucceededProgress,
   getConditionMessage,
   type ActionProgress,
-} from "../acts/progress";
+} from "../actions/progress";
 import type { PointInTimeTarget } from "./backups";
 
 export interface BackupAndRecoveryTarget {

@@ -5,7 +5,7 @@ import {
   describePointInTime,
   formatRfc3339Time,
   type TimeParsingContext,
-} from "./spokenTime";
+} from "./parseTime";
 
 const GTID = /^(before )?([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?::[a-z_][a-z0-9_]*)?:\d+)$/i;
 

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
-import { buildSampleCluster } from "../../../testkit/controller/fakes";
-import { CliTestHarness } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 import { MYSQL_CLIENT_SCRIPT } from "./session";
 
 const members: MySQLClusterStatus["members"] = [

@@ -2,7 +2,7 @@
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { CliError, createUsageError } from "../frame/failure";
+import { CliError, createUsageError } from "../framework/errors";
 
 export const SQL_SESSION_ACCOUNTS = ["app", "root"] as const;
 export type SqlSessionAccount = (typeof SQL_SESSION_ACCOUNTS)[number];

@@ -1,6 +1,6 @@
 /** Status helpers shared with the console's page, which cannot import Node.js modules. */
-import type { StoredKubeEvent } from "../../../kube/events";
-import type { ResourceListResult } from "./facts";
+import type { StoredKubeEvent } from "../../../lib/kube/events";
+import type { ResourceListResult } from "./clusterResources";
 
 /** Returns no items if the list could not be read. */
 export const getVisibleItems = <T>(seen: ResourceListResult<T>): readonly T[] =>

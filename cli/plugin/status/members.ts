@@ -1,8 +1,8 @@
 /** Formats the table of a cluster's members. */
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../frame/output";
-import { formatAge } from "../frame/times";
+import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";
+import { formatAge } from "../framework/times";
 import { formatVolumeSize } from "./accessors";
 
 /** A mysqld exit is shown for this long. */

@@ -1,9 +1,9 @@
 /** Formats the table of clusters. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../frame/output";
-import { formatAge } from "../frame/times";
+import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";
+import { formatAge } from "../framework/times";
 import { getClusterPhaseTone } from "./accessors";
-import { listClusterProblems } from "./waits";
+import { listClusterProblems } from "./problems";
 
 export interface ClusterTableOptions {
   readonly nowMs: number;

@@ -2,9 +2,9 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
-import { noOpColouriser } from "../frame/output";
+import { noOpColouriser } from "../framework/output";
 import { formatVolumeSize } from "./accessors";
-import type { ClusterWithRelatedResources } from "./facts";
+import type { ClusterWithRelatedResources } from "./clusterResources";
 import { formatClusterTable } from "./overview";
 import { formatClusterStatus } from "./page";
 

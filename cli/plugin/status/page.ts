@@ -5,14 +5,19 @@
 import type { MySQLCluster, MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
 import { coversAllDatabases } from "../../../api/kinds/mysqlbackup";
 import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
-import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../frame/output";
-import { formatAge, formatUtcTimestamp, formatTimestampWithAge, formatShortDuration } from "../frame/times";
-import type { ClusterWithRelatedResources, ResourceListResult } from "./facts";
-import { buildReplicationSourceRows } from "./follows";
-import { formatRecentEvents, formatRunningActions } from "./lately";
+import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";
+import {
+  formatAge,
+  formatUtcTimestamp,
+  formatTimestampWithAge,
+  formatShortDuration,
+} from "../framework/times";
+import type { ClusterWithRelatedResources, ResourceListResult } from "./clusterResources";
+import { buildReplicationSourceRows } from "./replicationSource";
+import { formatRecentEvents, formatRunningActions } from "./activity";
 import { getVisibleItems, getClusterPhaseTone } from "./accessors";
 import { formatMemberTable } from "./members";
-import { isUnknownConditionType, listClusterProblems } from "./waits";
+import { isUnknownConditionType, listClusterProblems } from "./problems";
 
 /** The status fields that this version knows. The type ensures that none is missing. */
 const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {

@@ -1,9 +1,9 @@
 /** Builds the pod for the `toolbox` command. */
 import type { V1Container } from "@kubernetes/client-node";
 import { resourceNames } from "../../../api/kinds/names";
-import { buildClusterOwnerReference, type Pod } from "../../../kube/objects";
+import { buildClusterOwnerReference, type Pod } from "../../../lib/kube/objects";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { formatNameTimestamp } from "../acts/names";
+import { formatNameTimestamp } from "../actions/names";
 import { TOOLBOX_HOME, TOOLBOX_CREDENTIALS_PATH, TOOLBOX_SETUP_SCRIPT, KEEP_ALIVE_SCRIPT } from "./setup";
 
 /** An official image whose repositories have all the tools. They are installed when the pod starts. */

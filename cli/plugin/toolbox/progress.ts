@@ -1,12 +1,12 @@
 /** Reports the startup progress of a toolbox pod. */
-import type { Pod } from "../../../kube/objects";
+import type { Pod } from "../../../lib/kube/objects";
 import {
   buildFailedProgress,
   buildRunningProgress,
   buildSucceededProgress,
   getConditionMessage,
   type ActionProgress,
-} from "../acts/progress";
+} from "../actions/progress";
 
 /** Kubernetes retries these errors indefinitely without success. */
 const PERMANENT_ERRORS = /^(InvalidImageName|ErrImageNeverPull|CreateContainerConfigError)$/;

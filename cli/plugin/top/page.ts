@@ -1,7 +1,7 @@
 /** Formats the output of `top`. */
 import type { StatementCost, StatementExample } from "../../../api/wire/statements";
-import { sanitiseForTerminal, formatTextTable, type TextColouriser } from "../frame/output";
-import { formatQueryTime, formatInteger } from "./figures";
+import { sanitiseForTerminal, formatTextTable, type TextColouriser } from "../framework/output";
+import { formatQueryTime, formatInteger } from "./statistics";
 
 /** Long enough to identify a query with --digest. */
 const DIGEST_PREFIX_LENGTH = 8;

@@ -13,9 +13,9 @@ import {
   buildSucceededProgress,
   getConditionMessage,
   type ActionProgress,
-} from "../acts/progress";
-import { createUsageError } from "../frame/failure";
-import { formatTextTable } from "../frame/output";
+} from "../actions/progress";
+import { createUsageError } from "../framework/errors";
+import { formatTextTable } from "../framework/output";
 
 type Grant = NonNullable<MySQLUserSpec["grants"]>[number];
 export type PrivilegePreset = NonNullable<Grant["preset"]>;

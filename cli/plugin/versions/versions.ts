@@ -5,10 +5,10 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { listDeclaredMembers } from "../../../api/kinds/members";
 import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
 import { AGENT_HEALTH_PORT } from "../../../api/wire/agent";
-import type { KubeObject, Pod } from "../../../kube/objects";
-import { toCliError } from "../frame/failure";
-import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../frame/output";
-import type { CliKubeClient } from "../frame/verb";
+import type { KubeObject, Pod } from "../../../lib/kube/objects";
+import { toCliError } from "../framework/errors";
+import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";
+import type { CliKubeClient } from "../framework/command";
 
 export interface ComponentVersion {
   /** The component, such as "agent of shop-0". */

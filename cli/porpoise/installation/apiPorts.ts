@@ -1,7 +1,7 @@
 /** Detects the API server's ports, because the network policies allow Porpoise to reach no others. */
-import type { KubeObject } from "../../../kube/objects";
-import type { KubeClient } from "../../../kube/port";
-import type { InstallOptions } from "../../../scripts/install/manifest";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
+import type { InstallOptions } from "../../install/manifest";
 
 interface Slice extends KubeObject {
   readonly ports?: readonly { readonly port?: number }[] | null;

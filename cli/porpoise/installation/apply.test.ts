@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
-import { describeObjectRef, toObjectRef, type KubeObject } from "../../../kube/objects";
-import { FakeKube } from "../../../testkit/controller/fakes";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { FakeKube } from "../../../test/kit/controller/fakes";
 import { applyManifests } from "./apply";
-import type { KubernetesManifest } from "../../../scripts/install/manifest";
-import { KubeError } from "../../../kube/port";
+import type { KubernetesManifest } from "../../install/manifest";
+import { KubeError } from "../../../lib/kube/port";
 
 const webhook = (caBundle?: string): KubernetesManifest => ({
   apiVersion: "admissionregistration.k8s.io/v1",

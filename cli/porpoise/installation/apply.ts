@@ -2,22 +2,22 @@
  * Applies the installation's objects with retries, including the namespace that other Pepr modules may share.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { toObjectRef, type KubeObject } from "../../../kube/objects";
-import { KubeError, type KubeClient } from "../../../kube/port";
+import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { KubeError, type KubeClient } from "../../../lib/kube/port";
 import {
   PEPR_MODULE_NAME,
   OPERATOR_NAMESPACE,
   CONTROLLER_DEPLOYMENT_NAME,
   isWebhookConfiguration,
   type KubernetesManifest,
-} from "../../../scripts/install/manifest";
+} from "../../install/manifest";
 import {
   RELAX_POD_SECURITY_COMMAND,
   enforcePodSecurity,
   isPodSecurityEnforced,
-} from "../../../scripts/install/podSecurity";
-import { preserveWebhookCaBundle } from "./keep";
-import { INSTALL_POLL_INTERVAL_MS } from "./waits";
+} from "../../install/podSecurity";
+import { preserveWebhookCaBundle } from "./preserveWebhooks";
+import { INSTALL_POLL_INTERVAL_MS } from "./poll";
 
 export type ProgressPrinter = (line: string) => void;
 

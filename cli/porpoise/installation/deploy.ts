@@ -4,9 +4,9 @@
  * that the previous release or settings left behind.
  */
 import { COMPONENT_IMAGES } from "../../../api/mysql/images";
-import type { HttpKubeClient } from "../../../kube/client";
-import type { KubeObject } from "../../../kube/objects";
-import type { KubeClient } from "../../../kube/port";
+import type { HttpKubeClient } from "../../../lib/kube/client";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
 import {
   PEPR_MODULE_NAME,
   OPERATOR_NAMESPACE,
@@ -15,15 +15,15 @@ import {
   isWebhookConfiguration,
   type InstallOptions,
   type KubernetesManifest,
-} from "../../../scripts/install/manifest";
-import { findCustomOperatorImage, findWebhookPort } from "../../../scripts/install/workloads";
+} from "../../install/manifest";
+import { findCustomOperatorImage, findWebhookPort } from "../../install/deployments";
 import { applyManifests, applyOperatorNamespace, type ProgressPrinter } from "./apply";
 import { diagnoseWebhooks } from "./doctor";
-import { allWebhooksHaveCaBundle, preserveWebhookUrl } from "./keep";
-import { waitForPendingDeletions } from "./leaving";
+import { allWebhooksHaveCaBundle, preserveWebhookUrl } from "./preserveWebhooks";
+import { waitForPendingDeletions } from "./pendingDeletions";
 import { pruneObsoleteObjects } from "./prune";
 import { waitForDeploymentRollout } from "./rollout";
-import { pollWithTimeout } from "./waits";
+import { pollWithTimeout } from "./poll";
 
 const TRUST_TIMEOUT_MS = 60_000;
 

@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
-import type { KubeObject } from "../../../kube/objects";
-import { FakeKube } from "../../../testkit/controller/fakes";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { FakeKube } from "../../../test/kit/controller/fakes";
 import { diagnoseWebhooks } from "./doctor";
-import { KubeError } from "../../../kube/port";
+import { KubeError } from "../../../lib/kube/port";
 
 /** Responds to dry runs with the given results in order, and then repeats the last one. */
 class Server extends FakeKube {

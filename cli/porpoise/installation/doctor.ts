@@ -4,22 +4,22 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { LABEL } from "../../../api/kinds/labels";
-import { HttpKubeClient } from "../../../kube/client";
-import type { KubeObject } from "../../../kube/objects";
+import { HttpKubeClient } from "../../../lib/kube/client";
+import type { KubeObject } from "../../../lib/kube/objects";
 import {
   PEPR_MODULE_NAME,
   OPERATOR_NAMESPACE,
   DEFAULT_WEBHOOK_PORT,
   WEBHOOK_PORT_NAME,
-} from "../../../scripts/install/manifest";
+} from "../../install/manifest";
 import {
   diagnoseWebhookFailure,
   type WebhookDiagnosis,
   type ObservedNetworkPolicy,
   type ApiServerRejection,
   type WebhookNetworkState,
-} from "../../../scripts/install/obstacles";
-import { KubeError } from "../../../kube/port";
+} from "../../install/diagnoseWebhooks";
+import { KubeError } from "../../../lib/kube/port";
 import type { ProgressPrinter } from "./apply";
 
 /** A new Service may not route to its pods yet, and the API server waits 10 s for a webhook. */

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { FakeKube } from "../../../testkit/controller/fakes";
-import { PART_OF_PORPOISE_LABEL, type KubernetesManifest } from "../../../scripts/install/manifest";
-import { parseInstallOptions } from "../../../scripts/install/options";
-import { buildInstallManifests } from "../../../scripts/manifests";
+import { FakeKube } from "../../../test/kit/controller/fakes";
+import { PART_OF_PORPOISE_LABEL, type KubernetesManifest } from "../../install/manifest";
+import { parseInstallOptions } from "../../install/options";
+import { buildInstallManifests } from "../../install/buildManifests";
 import { pruneObsoleteObjects } from "./prune";
 
 const rbac = {

@@ -1,11 +1,11 @@
 /** Removes objects that the previous release or settings needed. Runs after the new pods are ready. */
-import { describeObjectRef, toObjectRef, type KubeObject } from "../../../kube/objects";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import {
   PART_OF_PORPOISE_LABEL,
   belongsToInstallation,
   type KubernetesManifest,
-} from "../../../scripts/install/manifest";
-import type { KubeClient } from "../../../kube/port";
+} from "../../install/manifest";
+import type { KubeClient } from "../../../lib/kube/port";
 
 const PRUNED_KINDS: readonly (readonly [apiVersion: string, kind: string])[] = [
   ["rbac.authorization.k8s.io/v1", "ClusterRoleBinding"],

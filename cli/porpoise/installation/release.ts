@@ -1,13 +1,13 @@
 /** Identifies the installed release and compares it with the one being installed. */
-import type { KubeObject } from "../../../kube/objects";
-import type { KubeClient } from "../../../kube/port";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
 import {
   OPERATOR_NAMESPACE,
   APP_VERSION_LABEL,
   CONTROLLER_DEPLOYMENT_NAME,
   type KubernetesManifest,
-} from "../../../scripts/install/manifest";
-import type { DeploymentSpec } from "../../../scripts/install/workloads";
+} from "../../install/manifest";
+import type { DeploymentSpec } from "../../install/deployments";
 
 export interface OperatorRelease {
   /**

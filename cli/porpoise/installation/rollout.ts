@@ -1,11 +1,11 @@
 /** Waits until a Deployment's new pods are available and its old pods are gone. */
 import { formatCount } from "../../../lib/formatCount";
 import { setTimeout as sleep } from "node:timers/promises";
-import { toObjectRef, type KubeObject } from "../../../kube/objects";
-import type { KubeClient } from "../../../kube/port";
-import { OPERATOR_NAMESPACE, type KubernetesManifest } from "../../../scripts/install/manifest";
+import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
+import { OPERATOR_NAMESPACE, type KubernetesManifest } from "../../install/manifest";
 import type { ProgressPrinter } from "./apply";
-import { INSTALL_POLL_INTERVAL_MS } from "./waits";
+import { INSTALL_POLL_INTERVAL_MS } from "./poll";
 
 /** The nodes may have to pull an image first. */
 const TIMEOUT_MS = 180_000;

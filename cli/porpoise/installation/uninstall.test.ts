@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { describeObjectRef } from "../../../kube/objects";
-import { FakeKube } from "../../../testkit/controller/fakes";
-import { PART_OF_PORPOISE_LABEL } from "../../../scripts/install/manifest";
+import { describeObjectRef } from "../../../lib/kube/objects";
+import { FakeKube } from "../../../test/kit/controller/fakes";
+import { PART_OF_PORPOISE_LABEL } from "../../install/manifest";
 import {
   listOperatorObjects,
   findUninstallBlocker,

@@ -4,15 +4,20 @@
  * clusters exist the user must pass --keep-clusters.
  */
 import { formatCount } from "../../../lib/formatCount";
-import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "../../../kube/objects";
+import {
+  describeObjectRef,
+  toObjectRef,
+  type KubeObject,
+  type KubeObjectRef,
+} from "../../../lib/kube/objects";
 import {
   PEPR_MODULE_NAME,
   OPERATOR_NAMESPACE,
   PART_OF_PORPOISE_LABEL,
   WEBHOOK_TLS_SECRET,
   belongsToInstallation,
-} from "../../../scripts/install/manifest";
-import { type KubeClient, KubeError } from "../../../kube/port";
+} from "../../install/manifest";
+import { type KubeClient, KubeError } from "../../../lib/kube/port";
 import type { ProgressPrinter } from "./apply";
 
 type Kind = readonly [apiVersion: string, kind: string];

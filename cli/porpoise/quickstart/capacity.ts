@@ -1,7 +1,7 @@
 /** Checks that the nodes have enough free capacity for the quickstart's pods. */
 import type { V1Container, V1PodSpec } from "@kubernetes/client-node";
 import { parseQuantityNanos, parseQuantity } from "../../../api/kinds/quantity";
-import { OPERATOR_POD_RESOURCES } from "../../../scripts/install/workloads";
+import { OPERATOR_POD_RESOURCES } from "../../install/deployments";
 
 /** Less than the default, so that three instances fit beside a control plane on 2 CPUs and 4 GiB. */
 export const QUICKSTART_INSTANCE_REQUESTS = { cpu: "100m", memory: "768Mi" } as const;

@@ -3,7 +3,7 @@
  * Their results are read from their logs, so only access to the API server is needed.
  */
 import { resourceNames } from "../../../api/kinds/names";
-import type { Pod } from "../../../kube/objects";
+import type { Pod } from "../../../lib/kube/objects";
 import { QUICKSTART_CLIENT_REQUESTS } from "./capacity";
 import { QUICKSTART_NAMESPACE } from "./checks";
 

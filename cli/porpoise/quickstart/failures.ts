@@ -2,9 +2,9 @@
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { CliError } from "../../plugin/frame/failure";
-import { buildKubectlConnectionFlags, captureKubectlOutput } from "../../plugin/frame/kubectl";
-import type { CommandInvocation } from "../../plugin/frame/verb";
+import { CliError } from "../../plugin/framework/errors";
+import { buildKubectlConnectionFlags, captureKubectlOutput } from "../../plugin/framework/kubectl";
+import type { CommandInvocation } from "../../plugin/framework/command";
 import { QUICKSTART_NAMESPACE } from "./checks";
 import { parseAcknowledgedRows, computeWriteDowntimeMs, type AcknowledgedRow } from "./clients";
 

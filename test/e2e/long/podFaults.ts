@@ -1,9 +1,9 @@
 /** Faults of the primary's pod that the end-to-end tests share. */
-import { readInstancePods, type ClusterRef } from "../../../testkit/cluster/read";
-import type { PrimaryFaultInjector } from "../../../testkit/faults/incident";
-import type { InjectedFault } from "../../../testkit/faults/names";
-import { preparePodFault } from "../../../testkit/faults/inject";
-import { sleep } from "../../../testkit/waits";
+import { readInstancePods, type ClusterRef } from "../../kit/cluster/read";
+import type { PrimaryFaultInjector } from "../../kit/faults/incident";
+import type { InjectedFault } from "../../kit/faults/names";
+import { preparePodFault } from "../../kit/faults/inject";
+import { sleep } from "../../kit/waits";
 import {
   partitionPod,
   healPodPartitions,

@@ -5,20 +5,20 @@
  */
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
-import { readPositiveNumberFromEnv } from "../../../testkit/command/setting";
-import { reportCommandFailure, formatTextTable } from "../../../testkit/command/terminal";
-import { bundleEntryPoint } from "../../../images/bundle";
-import { POD_NODEJS_BINARY } from "../../../images/node";
+import { readPositiveNumberFromEnv } from "../../kit/command/environment";
+import { reportCommandFailure, formatTextTable } from "../../kit/command/terminal";
+import { bundleEntryPoint } from "../../../scripts/images/bundle";
+import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 import { FaultTestCluster } from "../cluster";
 import { waitUntil } from "../command";
-import { installMysqlPackage } from "../../../testkit/process/mysqlPackage";
-import { sleep } from "../../../testkit/waits";
+import { installMysqlPackage } from "../../kit/process/mysqlPackage";
+import { sleep } from "../../kit/waits";
 import { statementHadNoEffect } from "../endpoint";
 import { getIsolatedRunDirectory, runInNamespaces } from "../isolate";
 import type { FaultTestMember } from "../member";
 import { createNetworkBridge, limitLinkBandwidth, removeBandwidthLimit } from "../network";
 import { buildPreloadShim } from "../shim";
-import { BLOCKING_STATEMENT_SCENARIOS, ROOT_ACCOUNT, type StatementScenarioContext } from "./kinds";
+import { BLOCKING_STATEMENT_SCENARIOS, ROOT_ACCOUNT, type StatementScenarioContext } from "./scenarios";
 
 const REPOSITORY = join(__dirname, "..", "..", "..");
 const WRITE_INTERVAL_MS = 100;

@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
-import { extractRelease } from "../checkout";
+import { extractRelease } from "../../kit/extractRelease";
 
 const SEEDS = 150;
 const AT = "2026-12-21T14:02:07Z";

@@ -2,8 +2,8 @@
 import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
 import { ACCOUNT_REJECTION_ROWS } from "./accountRows";
 import { BACKUP_REJECTION_ROWS, RESTORE_REJECTION_ROWS } from "./backupRows";
-import { UNLISTED_SCHEMA_CASES } from "./beside";
-import { SCHEMA_REJECTION_CASES } from "./bySchema";
+import { UNLISTED_SCHEMA_CASES } from "./unlistedSchemaCases";
+import { SCHEMA_REJECTION_CASES } from "./schemaCases";
 import {
   ADMISSION_ADVICE_ROWS,
   CLUSTER_REJECTION_ROWS,

@@ -1,12 +1,12 @@
 /**
- * The rejections and advice listed in docs/admission.md. test/process/admission.test.ts checks the exact
+ * The rejections and advice listed in docs/admission.md. test/process/core/admission.test.ts checks the exact
  * messages against a real API server, and test/admissionTable.test.ts checks that none is missing.
  */
 
 import { ACCOUNT_REJECTION_ROWS } from "./accountRows";
 import { BACKUP_REJECTION_ROWS, RESTORE_REJECTION_ROWS } from "./backupRows";
-import { GROUP_REPLICATION_REJECTION_ROWS } from "./groups";
-import { REPLICATION_SOURCE_REJECTION_ROWS } from "./outside";
+import { GROUP_REPLICATION_REJECTION_ROWS } from "./groupReplication";
+import { REPLICATION_SOURCE_REJECTION_ROWS } from "./replicationSources";
 import { STORAGE_REJECTION_ROWS } from "./storageRows";
 
 export interface AdmissionDocRow {

@@ -1,6 +1,6 @@
 /** Rejections of MySQL versions and of series-specific options. */
-import { GROUP_REPLICATION_CASES } from "./groups";
-import { clusterFixture, type AdmissionCase } from "./things";
+import { GROUP_REPLICATION_CASES } from "./groupReplication";
+import { clusterFixture, type AdmissionCase } from "./fixtures";
 
 export const VERSION_REJECTION_CASES: readonly AdmissionCase[] = [
   ...GROUP_REPLICATION_CASES,

@@ -1,7 +1,7 @@
 /** Tests the agents' Group Replication decisions under random faults. `GROUP_SEEDS=n` runs more seeds. */
 import { expect, test } from "vitest";
-import { createSeededRandom, type RandomNumberSource } from "../../../testkit/random";
-import { GROUP_SIMULATION_TICK_MS, GroupReplicationSimulation } from "./world";
+import { createSeededRandom, type RandomNumberSource } from "../../kit/random";
+import { GROUP_SIMULATION_TICK_MS, GroupReplicationSimulation } from "./simulation";
 
 const SEEDS = Number(process.env["GROUP_SEEDS"] ?? 60);
 

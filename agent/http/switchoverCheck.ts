@@ -1,0 +1,61 @@
+/**
+ * Postpones a switchover that would roll back long transactions or release a backup's locks. The delay is
+ * limited, because there may always be another long transaction.
+ */
+import type { SwitchoverRequest, SwitchoverResponse } from "../../api/wire/transfer";
+import type { LongTransactionSummary } from "../mysqld/longTransactions";
+
+export interface SwitchoverCheckDependencies {
+  /** Returns the work that a switchover would interrupt, or undefined if nothing is worth waiting for. */
+  readonly unfinished: () => Promise<LongTransactionSummary | undefined>;
+  /** Monotonic ms. */
+  readonly now: () => number;
+  readonly limitMs?: number;
+}
+
+/** Measured from the first request. */
+export const MAX_SWITCHOVER_DELAY_MS = 60_000;
+/**
+ * The delay starts again after this long without a request. The controller repeats its request every 30 s.
+ */
+const REQUEST_EXPIRY_MS = 100_000;
+
+export type SwitchoverCheckResult =
+  | Extract<SwitchoverResponse, { accepted: false }>
+  | { readonly loses?: string };
+
+/**
+ * Returns the work that a switchover will interrupt if it may start now, or else the reason to wait. Never
+ * rejects.
+ */
+export type SwitchoverCheck = (request: Pick<SwitchoverRequest, "spare">) => Promise<SwitchoverCheckResult>;
+
+export function createSwitchoverCheck({
+  unfinished,
+  now,
+  limitMs = MAX_SWITCHOVER_DELAY_MS,
+}: SwitchoverCheckDependencies): SwitchoverCheck {
+  let requestTimes: { readonly first: number; readonly last: number } | undefined;
+  return async ({ spare = false }) => {
+    // A failed check does not delay the switchover, because an unresponsive mysqld should not remain the
+    // primary.
+    const { what: loses, commits = false } = (await unfinished().catch(() => undefined)) ?? {};
+    if (spare && commits)
+      return {
+        accepted: false,
+        reason: `a large commit is still being sent to the replicas: ${loses}`,
+        waits: true,
+      };
+    const at = now();
+    const first =
+      requestTimes !== undefined && at - requestTimes.last < REQUEST_EXPIRY_MS ? requestTimes.first : at;
+    const leftMs = first + limitMs - at;
+    if (loses === undefined || !spare || leftMs <= 0) {
+      requestTimes = undefined;
+      return { loses };
+    }
+    requestTimes = { first, last: at };
+    const reason = `the switchover is postponed for up to ${Math.ceil(leftMs / 1_000)} s to let running work finish: ${loses}`;
+    return { accepted: false, reason, waits: true };
+  };
+}

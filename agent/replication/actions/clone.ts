@@ -1,0 +1,266 @@
+/**
+ * Replaces a member's data with a donor's, under a new server UUID. The old data is dropped when the transfer
+ * starts.
+ */
+import { readFile } from "node:fs/promises";
+import { isIP } from "node:net";
+import { escape } from "mysql2";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import type { GtidText } from "../../../api/mysql/gtid";
+import {
+  containsGtidText,
+  findLastBarrierTerm,
+  subtractGtidText,
+  unionGtidText,
+} from "../../raft/logComparison";
+import type { MemberId, RaftTerm, MysqldAction, MysqldActionEvent } from "../../raft/types";
+import { bootMysqld, bootMysqldForClone, removeDoublewriteFiles, resetServerUuid } from "../../mysqld/boot";
+import { computeCloneLimitOptions } from "../cloneLimits";
+import type { ManagedMysqldOptions } from "../../mysqld/options";
+import { queryPeerGtids } from "../peerMysqld";
+import type { MysqldServer } from "../../mysqld/server";
+import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../mysqld/session";
+import { findErrantGtids, computeReceivedGtids } from "../gtidSets";
+import { readPrimaryGtids } from "./remoteCluster";
+import { getReplicationAccount } from "../../mysqld/sql";
+import type { MysqldActionHandler, MysqldActionContext } from "./context";
+import { saveErrantTransactionsBeforeClone, readGtidsFromLogFiles } from "./saveBeforeClone";
+import { buildMysqldReadyEvent } from "./start";
+import { stopReplicationThreads } from "./stopReplica";
+
+/** "Restart server failed": the data is complete (mysql.md, Clone). */
+const RESTART_FAILED = 3707;
+/** The donor's error 3634, which MySQL quotes in the recipient's error 3862. */
+const DONOR_BUSY = /Too many concurrent clone operations/;
+const POLL_MS = 500;
+
+export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, action) => {
+  const { server, term } = context;
+  const end = await server.withoutExitReports(async (): Promise<MysqldActionEvent> => {
+    const { whole, held, refusal } = await prepare(context, await includeRemoteClusterGtids(server, action));
+    if (refusal !== undefined) return { type: "cloneAborted", term, reason: refusal };
+    try {
+      await runClone(server, action, findLastBarrierTerm(held, action.clusterId));
+    } catch (error) {
+      if (whole && (await isDataIntact(server, error)))
+        return {
+          type: "cloneAborted",
+          term,
+          reason: getErrorMessage(error),
+          ...(DONOR_BUSY.test(getErrorMessage(error)) && { busy: true }),
+        };
+      throw error;
+    }
+    await startOnClonedData(server);
+    const has = computeReceivedGtids(await server.readGtidSets(server.session("clone")));
+    return { type: "cloned", term, complete: whole && containsGtidText(has, held) };
+  });
+  return [end, await buildMysqldReadyEvent(server)];
+};
+
+type CloneAction = Extract<MysqldAction, { verb: "clone" }>;
+
+/** Transactions that the primary has received from a remote cluster since its election are not errant. */
+async function includeRemoteClusterGtids(server: MysqldServer, action: CloneAction): Promise<CloneAction> {
+  const held = await readPrimaryGtids(server, action.leader).catch(() => "");
+  return { ...action, electedSet: unionGtidText(action.electedSet, held) };
+}
+
+interface Prepared {
+  /** mysqld still has all of the member's data. */
+  readonly whole: boolean;
+  /** The GTIDs that this member received and that the primary also has. */
+  readonly held: GtidText;
+  /** Why the clone must not replace the data. */
+  readonly refusal?: string;
+}
+
+/** Leaves mysqld running, with replication stopped and clients locked out. */
+async function prepare(context: MysqldActionContext, action: CloneAction): Promise<Prepared> {
+  const { server } = context;
+  let whole = true;
+  if ((await server.readProcessState()).pid === undefined) {
+    await server.waitUntilExited();
+    // Save first, because starting mysqld may truncate a damaged log.
+    await saveErrantTransactionsBeforeClone(context, action, await readGtidsFromLogFiles(server));
+    whole = await bootMysqldForClone(server);
+  }
+  const session = server.session("clone");
+  await stopReplicationThreads(session, server.session("stopper"));
+  await session.query("SET GLOBAL offline_mode=ON");
+  const sets = await server.readGtidSets(session);
+  const received = computeReceivedGtids(sets);
+  const held = subtractGtidText(received, findErrantGtids(received, { ...action, term: context.term }));
+  const saveProblem = await saveErrantTransactionsBeforeClone(context, action, sets);
+  if (action.onlyIfKept === true && saveProblem !== undefined) return { whole, held, refusal: saveProblem };
+  await session.query("SET GLOBAL super_read_only=OFF"); // CLONE is a write; offline_mode keeps clients out.
+  return { whole: (await rollBackPrepared(session)) === 0 && whole, held };
+}
+
+/** No suitable donor was found, so CLONE was not started. */
+class NoDonorError extends Error {}
+
+/**
+ * Prefers the requested donor and falls back to the primary. The requested one may have a stopped applier or
+ * an empty volume by now, and cloning it would destroy one of the few copies of the data. @throws
+ * NoDonorError
+ */
+async function selectDonor(
+  options: ManagedMysqldOptions,
+  { donor, leader, clusterId }: CloneAction,
+  last: RaftTerm,
+): Promise<{ readonly donor: MemberId; readonly password: string }> {
+  const refusals: string[] = [];
+  for (const member of new Set([donor, leader])) {
+    try {
+      const { executed, password } = await queryPeerGtids(options, member);
+      const has = findLastBarrierTerm(executed, clusterId);
+      if (has >= last) return { donor: member, password };
+      refusals.push(
+        `${member}: its data is older than this member's (election term ${has}, compared with ${last})`,
+      );
+    } catch (error) {
+      refusals.push(`${member}: ${getErrorMessage(error)}`);
+    }
+  }
+  throw new NoDonorError(`failed to clone from ${refusals.join("; ")}`);
+}
+
+/** Selects the stages that the last CLONE started. Without the Performance Schema it assumes that one did. */
+const STARTED_STAGES_QUERY = `SELECT stage FROM performance_schema.clone_progress WHERE state <> 'Not Started'
+  UNION ALL SELECT 'unknown' FROM DUAL WHERE @@performance_schema = 0`;
+
+/**
+ * Whether a failed CLONE left the data untouched. No stage starts before the donor has responded, whereas
+ * clone_status may still describe the previous clone. Only an error from the CLONE statement itself proves
+ * that it has ended.
+ */
+async function isDataIntact(server: MysqldServer, error: unknown): Promise<boolean> {
+  const session = server.session("control");
+  if (!(error instanceof NoDonorError)) {
+    if (!(error instanceof Error) || getMysqlErrorNumber(error.cause) === undefined) return false;
+    const stages = DONOR_BUSY.test(getErrorMessage(error))
+      ? []
+      : await session.query(STARTED_STAGES_QUERY, POLL_MS).catch(() => undefined);
+    if (stages?.length !== 0) return false;
+  }
+  await session.query("SET GLOBAL super_read_only=ON");
+  return true;
+}
+
+async function startOnClonedData(server: MysqldServer): Promise<void> {
+  const { datadir } = server.options.paths;
+  // A clone ends with a shutdown that takes several seconds and is not needed.
+  await server.kill();
+  await server.waitUntilExited();
+  await resetServerUuid(datadir);
+  await removeDoublewriteFiles(datadir);
+  await bootMysqld(server);
+  // The donor's replication channel was copied and names relay logs that are not here.
+  await server.session("clone").query("RESET REPLICA ALL");
+}
+
+/** @param last the donor must have a transaction from this term or a later one */
+async function runClone(server: MysqldServer, action: CloneAction, last: RaftTerm): Promise<void> {
+  const { options } = server;
+  const { donor, password } = await selectDonor(options, action, last);
+  const session = server.session("clone");
+  const known = options.locate(donor);
+  // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).
+  const { host, port } = isIP(known.host) === 6 ? options.resolve(donor) : known;
+  const { username } = getReplicationAccount(await options.secrets());
+  const donorRole = action.urgent === true ? "nobody" : donor === action.leader ? "primary" : "replica";
+  const limits = computeCloneLimitOptions(await server.userConfig(), donorRole);
+  for (const [name, value] of Object.entries(limits)) await session.query(`SET GLOBAL ${name}=${value}`);
+  await session.query(`SET GLOBAL clone_valid_donor_list=${escape(`${host}:${port}`)}`);
+  for (const [name, file] of [
+    ["ca", "ca.crt"],
+    ["cert", "tls.crt"],
+    ["key", "tls.key"],
+  ])
+    if (options.paths.agentTls !== undefined)
+      await session.query(`SET GLOBAL clone_ssl_${name}=${escape(`${options.paths.agentTls}/${file}`)}`);
+  const from = `${escape(username)}@${escape(host)}:${port}`;
+  const ssl = options.paths.agentTls === undefined ? "" : " REQUIRE SSL";
+  // After mysqld has dropped the old data, it pauses for as long as the user set.
+  const { pause } = await session.row("SELECT @@clone_delay_after_data_drop pause");
+  const stalled = watchForStall(server, server.limits.cloneStallMs + 1_000 * Number(pause));
+  try {
+    const statement = session.query(`CLONE INSTANCE FROM ${from} IDENTIFIED BY ${escape(password)}${ssl}`);
+    await Promise.race([statement, stalled.failed]);
+  } catch (error) {
+    if (!isComplete(error))
+      throw new Error(`failed to clone from ${donor}: ${getErrorMessage(error)}`, { cause: error });
+  } finally {
+    stalled.end();
+  }
+}
+
+/**
+ * CLONE first drops every table, and would wait forever for one that a prepared XA transaction locks. Returns
+ * the number of transactions rolled back.
+ */
+async function rollBackPrepared(session: MysqlSession): Promise<number> {
+  const prepared = await session.query("XA RECOVER CONVERT XID");
+  if (prepared.length > 0) await session.query("SET SESSION sql_log_bin=0");
+  for (const row of prepared) await session.query(buildXaRollbackSql(row));
+  return prepared.length;
+}
+
+/**
+ * Takes a row of XA RECOVER CONVERT XID, whose `data` is 0x followed by gtrid and bqual in hexadecimal. Its
+ * lengths are in bytes.
+ */
+export function buildXaRollbackSql(row: SqlRow): string {
+  const data = String(row["data"]).replace(/^0x/i, "");
+  const cut = 2 * Number(row["gtrid_length"]);
+  return `XA ROLLBACK X'${data.slice(0, cut)}',X'${data.slice(cut)}',${Number(row["formatID"])}`;
+}
+
+const isComplete = (error: unknown): boolean => getMysqlErrorNumber(error) === RESTART_FAILED;
+
+/**
+ * Rejects if the clone makes no progress for `stallMs`. A waiting commit can block the donor (mysql.md,
+ * Clone).
+ */
+function watchForStall(
+  server: MysqldServer,
+  stallMs: number,
+): { readonly failed: Promise<never>; end(): void } {
+  let last = "";
+  let progressAt = performance.now();
+  let timer: NodeJS.Timeout | undefined;
+  const failed = new Promise<never>((_, reject) => {
+    timer = setInterval(() => {
+      void readProgress(server).then((now) => {
+        if (now !== last) [last, progressAt] = [now, performance.now()];
+        if (performance.now() - progressAt < stallMs) return;
+        const error = new Error(
+          `no data was transferred for ${stallMs / 1_000} s; a commit that is waiting on the donor may be blocking the clone`,
+        );
+        server.session("clone").abort(error);
+        reject(error);
+      });
+    }, POLL_MS);
+  });
+  return { failed, end: () => clearInterval(timer) };
+}
+
+async function readProgress(server: MysqldServer): Promise<string> {
+  const sql = "SELECT GROUP_CONCAT(state) states, SUM(data) data FROM performance_schema.clone_progress";
+  const row = await server
+    .session("control")
+    .row(sql, POLL_MS)
+    .catch(() => undefined);
+  if (row === undefined) return "";
+  // Without the Performance Schema, use the bytes that mysqld has written instead.
+  return row["states"] === null
+    ? readWrittenMib(server.runningPid)
+    : `${String(row["states"])} ${String(row["data"])}`;
+}
+
+/** Rounds down to whole MiB, because even an idle mysqld writes a little. */
+async function readWrittenMib(pid: number | undefined): Promise<string> {
+  const text = await readFile(`/proc/${pid}/io`, "utf8").catch(() => "");
+  return `${Math.floor(Number(/^wchar: (\d+)$/m.exec(text)?.[1] ?? 0) / 2 ** 20)} MiB`;
+}

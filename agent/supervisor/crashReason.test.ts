@@ -1,0 +1,53 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { MysqldCrashRecorder } from "./crashReason";
+
+let folder = "";
+const file = (): string => join(folder, "last-end.json");
+beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "last-"))));
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+const NOON = new Date("2026-11-21T12:00:00Z");
+const LATER = new Date("2026-11-21T13:00:00Z");
+
+test("records a crash with its last errors, and reports it in the next container too", async () => {
+  const recorder = new MysqldCrashRecorder(file());
+  recorder.recordStart();
+  for (let i = 0; i < 7; i += 1) recorder.recordError(`[ERROR] ${i}`);
+  recorder.recordExit("exited unexpectedly: SIGSEGV", NOON);
+  await recorder.waitUntilSaved();
+  const end = {
+    at: NOON.toISOString(),
+    how: "exited unexpectedly: SIGSEGV",
+    errors: [2, 3, 4, 5, 6].map((i) => `[ERROR] ${i}`),
+  };
+  expect(recorder.end).toEqual(end);
+  expect(new MysqldCrashRecorder(file(), LATER).end).toEqual(end);
+});
+
+test("a requested exit does not replace the previous crash report", async () => {
+  const recorder = new MysqldCrashRecorder(file());
+  recorder.recordStart();
+  recorder.recordExit("exited unexpectedly: code 1", NOON);
+  recorder.recordStart();
+  recorder.recordError("[ERROR] while it stops");
+  recorder.recordExit(undefined, LATER);
+  await recorder.waitUntilSaved();
+  expect(new MysqldCrashRecorder(file(), LATER).end).toMatchObject({ at: NOON.toISOString(), errors: [] });
+});
+
+test("reports the last errors of a mysqld that was terminated with its container", async () => {
+  const recorder = new MysqldCrashRecorder(file());
+  recorder.recordStart();
+  recorder.recordError("[ERROR] out of memory");
+  await recorder.waitUntilSaved();
+  expect(new MysqldCrashRecorder(file(), LATER).end).toEqual({
+    at: LATER.toISOString(),
+    errors: ["[ERROR] out of memory"],
+    how: "was terminated together with its container; the cause was not recorded",
+  });
+});
+
+test("reports no crash if the state file cannot be read", () =>
+  expect(new MysqldCrashRecorder(folder).end).toBeUndefined());

@@ -1,0 +1,138 @@
+/**
+ * Reconciles the `<cluster>-root`, `<cluster>-app` and `<cluster>-system` Secrets. Their passwords are
+ * generated once, and the agents create the accounts. Later reconciles update the owner references, the
+ * cluster ID, the CA certificate, the connection URLs and the logins of a replica cluster.
+ */
+import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import { getServiceMysqlPort } from "../../../api/plan/services";
+import type { ReconcileContext } from "../../core/run/context";
+import { buildApplicationHosts, readApplicationHost } from "../../core/cluster/applicationHost";
+import { getClientCaBundle } from "../../core/cluster/clientCaBundle";
+import { diffIdentityAnnotations, diffSecretOwners } from "../../core/cluster/retainedSecrets";
+import {
+  patchSecret,
+  ensureSecret,
+  decodeSecretValue,
+  awaitAllOrAggregateErrors,
+  type SecretChange,
+} from "../../core/cluster/secrets";
+import { updateUriLogin, updateUrlHost, updateJdbcUrlLogin, type ApplicationLogin } from "./connectionUrls";
+import { MYSQL2_TLS_PARAMETER } from "../../core/cluster/nodeUrl";
+import { describeLoginMismatch, buildLoginPatch, readSourceLogins } from "./sourceLogins";
+import { findCredentialSecretProblems } from "./secretProblems";
+import { generatePassword, createPasswordGenerator } from "../../core/cluster/password";
+import {
+  buildAppSecretValues,
+  buildRootSecretValues,
+  buildSystemSecretValues,
+  type ApplicationAddress,
+} from "./secrets";
+import type { Secret } from "../../../lib/kube/objects";
+import type { ObservedClusterState } from "../../core/run/observed";
+
+/** Runs after the TLS reconciler, because `<cluster>-app` includes the CA certificate. */
+export async function reconcileCredentials(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, name, namespace, settings } = context;
+  const port = getServiceMysqlPort(context.cluster.spec.services.primary);
+  const hosts = buildApplicationHosts(name, namespace, settings);
+  const endpoint = { host: await readApplicationHost(context), port, replicasHost: hosts.replicas };
+  const authority = getClientCaBundle(context.secrets, name) || (await readCaCertificate(context));
+  const newPassword = createPasswordGenerator(cluster.spec.passwords);
+  const [root, app, system] = await awaitAllOrAggregateErrors([
+    ensureSecret(context, resourceNames.rootSecret(name), async () => buildRootSecretValues(newPassword())),
+    ensureSecret(context, resourceNames.appSecret(name), async () =>
+      buildAppSecretValues(endpoint, { ...getInitialNames(cluster), password: newPassword() }, authority),
+    ),
+    // The cluster ID is also stored here, so that it survives the loss of either the MySQLCluster or this
+    // Secret.
+    ensureSecret(
+      context,
+      resourceNames.systemSecret(name),
+      async () => buildSystemSecretValues(generatePassword(), generatePassword()),
+      {
+        [ANNOTATION.clusterId]: context.clusterId,
+      },
+    ),
+  ]);
+  const logins = await readSourceLogins(context);
+  const login = buildLoginPatch(app, logins.app);
+  const own = { ...endpoint, own: [hosts.front, hosts.primary] };
+  const addresses = buildAppSecretPatch({ ...app, data: { ...app.data, ...login } }, authority, own);
+  await Promise.all([
+    updateManagedSecret(context, root, { data: buildLoginPatch(root, logins.root) }),
+    updateManagedSecret(context, app, { data: (login ?? addresses) && { ...login, ...addresses } }),
+    updateManagedSecret(context, system, { annotations: diffIdentityAnnotations(system, context, false) }),
+  ]);
+  const differs = describeLoginMismatch(name, { root, app }, logins);
+  const secrets = {
+    ...findCredentialSecretProblems({ root, app, system }),
+    ...(differs !== undefined && { differs }),
+  };
+  return { applicationHost: endpoint.host, secrets };
+}
+
+/** Returns the application's user name and database from `spec.bootstrap.init`. */
+function getInitialNames({
+  spec,
+}: ReconcileContext["cluster"]): Pick<ApplicationLogin, "username" | "database"> {
+  const { owner = "app", database = "app" } = spec.bootstrap?.init ?? {};
+  return { username: owner, database };
+}
+
+/** A Secret without the cluster's label is user-managed, so it is neither adopted nor changed. */
+async function updateManagedSecret(
+  { kube, cluster, name }: ReconcileContext,
+  secret: Secret,
+  change: SecretChange = {},
+): Promise<void> {
+  if (secret.metadata.labels?.[LABEL.cluster] !== name) return;
+  await patchSecret(kube, secret, { ...change, ownerReferences: diffSecretOwners(cluster, secret) });
+}
+
+/**
+ * Returns the derived keys of the app Secret that are out of date. The CA changes when a cluster is recreated
+ * on retained volumes. The URLs follow the login, the application host (`<cluster>-primary` in earlier
+ * releases) and the Service port. A URL keeps any host that a user has set.
+ */
+function buildAppSecretPatch(
+  app: Secret,
+  authority: string,
+  endpoint: Pick<ApplicationAddress, "host" | "port"> & { readonly own: readonly string[] },
+): Record<string, string> | undefined {
+  const [username, password, database] = [
+    decodeSecretValue(app, "username"),
+    decodeSecretValue(app, "password"),
+    decodeSecretValue(app, "database"),
+  ];
+  const login = { username, password, database };
+  const isClusterHost = endpoint.own.includes(decodeSecretValue(app, "host"));
+  const address = (key: string): string => updateUrlHost(decodeSecretValue(app, key), endpoint);
+  const wanted = {
+    "ca.crt": authority,
+    ...(isClusterHost && { host: endpoint.host, port: String(endpoint.port) }),
+    uri: updateUriLogin(address("uri"), login),
+    "node-url": updateUriLogin(address("node-url"), login) || deriveNodeUrl(address("uri"), login),
+    "jdbc-url": updateJdbcUrlLogin(address("jdbc-url"), login),
+  };
+  const changed = Object.entries(wanted).filter(
+    ([key, value]) => value !== "" && value !== decodeSecretValue(app, key),
+  );
+  if (changed.length === 0) return undefined;
+  return Object.fromEntries(changed.map(([key, value]) => [key, Buffer.from(value).toString("base64")]));
+}
+
+/**
+ * Derives the key that Secrets from 0.1.0 and 0.2.0 do not have. Returns "" if a user has customised `uri`.
+ */
+function deriveNodeUrl(uri: string, login: ApplicationLogin): string {
+  const own = updateUriLogin(uri, login);
+  return URL.canParse(own) && new URL(own).search === "" ? `${own}?${MYSQL2_TLS_PARAMETER}` : "";
+}
+
+async function readCaCertificate({ kube, name, namespace }: ReconcileContext): Promise<string> {
+  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.caSecret(name) };
+  return decodeSecretValue(await kube.get(ref), "ca.crt");
+}

@@ -1,0 +1,39 @@
+/** The reconciler for the Secrets that hold the root, application and agent passwords. */
+import { resourceNames } from "../../../api/kinds/names";
+import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
+import { SECRET_PERMISSION } from "../../core/cluster/secrets";
+import type { Reconciler } from "../../core/run/reconciler";
+import { stalledCondition, type ClusterStatusContext } from "../../core/run/status/facts";
+import { reconcileCredentials } from "./reconcile";
+
+/** Its name is "accounts" because that is a released metric label value. */
+export const credentialsReconciler: Reconciler = {
+  name: "accounts",
+  rights: [SECRET_PERMISSION],
+  podsDependOnIt: true,
+  reconcile: reconcileCredentials,
+  conditions({ observed, members }) {
+    const lacking = observed.secrets?.lacking;
+    const isStuck = lacking !== undefined && members.all.some(({ member }) => !member);
+    return isStuck ? [stalledCondition("SecretIncomplete", lacking)] : [];
+  },
+  status: (facts) => ({
+    linkAccount: getLinkAccount(facts),
+    secrets: {
+      app: resourceNames.appSecret(facts.cluster.metadata.name),
+      root: resourceNames.rootSecret(facts.cluster.metadata.name),
+      ca: resourceNames.caSecret(facts.cluster.metadata.name),
+    },
+  }),
+};
+
+/**
+ * Agents that report a safety level create the account. It stays named while there is no primary, so that an
+ * election never hands the members' own login to a replica cluster.
+ */
+function getLinkAccount({ cluster, members, initialised }: ClusterStatusContext): string | undefined {
+  const agents = initialised ? [members.leader] : members.all.map(({ member }) => member);
+  return agents.some((agent) => agent?.safetyLevel !== undefined)
+    ? LINK_USERNAME
+    : cluster.status?.linkAccount;
+}

@@ -1,0 +1,64 @@
+/** Tests a replica cluster's logins through complete reconciles. */
+import { beforeEach, expect, test } from "vitest";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import type { Secret } from "../../../lib/kube/objects";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
+import { decodeSecretValue } from "../../core/cluster/secrets";
+
+let w: OperationTestHarness;
+
+const app = (): Secret => w.kube.find<Secret>("Secret retail/shop-app")!;
+
+async function reconcileInPhase(
+  phase: string,
+  grant: object = { trustedNamespaces: ["retail"] },
+): Promise<void> {
+  const annotations = { "porpoise.dev/cluster-id": "a" };
+  const { spec, metadata } = buildSampleCluster(grant, { namespace: "east", uid: "east", annotations });
+  w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
+  const site = { phase, epoch: 0, writer: "a", isCurrent: true };
+  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
+  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  for (let runs = 0; runs < 2; runs++) await w.run();
+}
+
+beforeEach(async () => {
+  w = new OperationTestHarness();
+  await w.createReadyCluster();
+  for (const name of ["shop-system", "shop-agent", "shop-tls"])
+    w.kube.put({ ...w.kube.find<Secret>(`Secret retail/${name}`)!, metadata: { name, namespace: "east" } });
+  const data = { password: Buffer.from("theirs").toString("base64") };
+  w.kube.put({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "shop-app", namespace: "east" },
+    data,
+  } as Secret);
+});
+
+test("a replica cluster copies the source's password into its app Secret and URLs", async () => {
+  await reconcileInPhase("follows");
+  expect(decodeSecretValue(app(), "password")).toBe("theirs");
+  expect(decodeSecretValue(app(), "uri")).toMatch(/^mysql:\/\/app:theirs@/);
+});
+
+test("a cluster keeps its own password while it accepts writes or the source does not trust it", async () => {
+  await reconcileInPhase("writes");
+  await reconcileInPhase("follows", {});
+  expect(decodeSecretValue(app(), "password")).not.toBe("theirs");
+});
+
+test("a namespace that is only allowed does not receive the source's logins", async () => {
+  await reconcileInPhase("follows", { allowedNamespaces: ["retail"] });
+  expect(decodeSecretValue(app(), "password")).not.toBe("theirs");
+});
+
+test("a user-managed Secret is left unchanged, and the status reports the mismatch", async () => {
+  w.kube.put({ ...app(), metadata: { ...app().metadata, labels: {} } });
+  await reconcileInPhase("follows");
+  expect(decodeSecretValue(app(), "password")).not.toBe("theirs");
+  expect(w.cluster().status?.replicaOf?.secrets).toContain(
+    "Secret shop-app differs from the source cluster's",
+  );
+});

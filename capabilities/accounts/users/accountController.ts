@@ -1,0 +1,383 @@
+/**
+ * Reconciles MySQLUsers and MySQLDatabases, with one queue entry per cluster. Watches trigger reconciles, and
+ * a periodic resync catches changes made directly in MySQL, which produce no event.
+ */
+import type { AccountsReport } from "../../../api/wire/accountsReport";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
+import { API_VERSION } from "../../../api/kinds/names";
+import { getClusterNamespace } from "../../../api/kinds/object";
+import type { AgentClient } from "../../../lib/agentClient/client";
+import type { ControllerSettings } from "../../core/cluster/settings";
+import type { ControllerLogger } from "../../../lib/kube/log";
+import { isUnknownKindError, isForbiddenError } from "../../../lib/kube/errors";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { KubeError, type KubeClient, type KubeListQuery } from "../../../lib/kube/port";
+import { trimToObjectIdentity, withoutThirdPartyMetadata } from "../../../lib/kube/trim";
+import { createStatusUpdateFilter } from "../../../lib/kube/watchEvents";
+import { getRecordClusterKey } from "../../core/records/openRecords";
+import { WorkQueue, type ReconcileResult } from "../../core/run/queue";
+import { AccountResourceCache } from "./resourceCache";
+import { getClientCertificateSecretName } from "./clientCertificate";
+import { hasClusterAccountSettings, ClusterAccountRegistry, type ClusterAccountContext } from "./reconciler";
+import {
+  getAccountResourceKey,
+  type AccountResource,
+  type AccountResourceValidators,
+  type UserResource,
+} from "./resources";
+import { reconcileClusterAccounts, type AccountReconcileDependencies } from "./reconcileAccounts";
+import { trackSecretWrites, type SecretsClient } from "./managedSecrets";
+import { getPasswordOverlapMs } from "./policy";
+import type { PasswordRecord } from "./passwords";
+import { buildProxyLogin, ProxyAccountPublisher, type UserWithSecrets } from "./proxyAccounts";
+import { getConnectionSecretName, reconcileUserSecrets, type UserSecretsResult } from "./secrets";
+import { PasswordDistributor } from "./passwordDistributor";
+import { computeAccountRetryMs, classifyAccountApiFailure, type AccountApiFailure } from "./apiFailure";
+
+/** Failed reconciles are retried with exponential backoff, from 2 s up to 5 min. */
+const QUEUE_OPTIONS = { parallel: 4, ofNamespace: 2, baseMs: 2_000, maxMs: 300_000 } as const;
+/**
+ * Each reconcile is followed by a pause of `times` its duration, up to `maxMs`, so that changes are batched.
+ * Otherwise, applying hundreds of resources in a row would compare all of them for each one, both in the
+ * controller and in MySQL.
+ */
+const BATCH_PAUSE = { times: 5, maxMs: 1_000 } as const;
+/** Secrets are read again after this long, even without a watch event. */
+const SECRET_CACHE_TTL_MS = 600_000;
+
+export interface AccountControllerDependencies {
+  readonly kube: KubeClient;
+  readonly agents: Pick<AgentClient, "accounts" | "putAccounts" | "putPasswords">;
+  readonly log?: ControllerLogger;
+  readonly settings: Pick<ControllerSettings, "clusterDomain">;
+  readonly rules: AccountResourceValidators;
+  /** Returns undefined if the cluster does not exist or Porpoise does not manage it. */
+  readCluster(namespace: string, name: string): Promise<MySQLCluster | undefined>;
+  now(): Date;
+}
+
+interface UserState {
+  /** The UID of the MySQLUser. */
+  readonly uid: string | undefined;
+  readonly inputs: string;
+  /** The number of consecutive Kubernetes API failures for this user. */
+  readonly failures: number;
+  readonly untilMs: number;
+  readonly prepared: UserSecretsResult;
+}
+
+interface UserTask {
+  readonly user: UserResource;
+  readonly place: ClusterAccountContext;
+  readonly cluster: MySQLCluster | undefined;
+}
+
+export class AccountController {
+  readonly places = new ClusterAccountRegistry((cluster) => this.enqueue(cluster));
+  private readonly resources = new AccountResourceCache();
+  private readonly queue: WorkQueue;
+  private readonly hasChanged = createStatusUpdateFilter();
+  /** The latest known resource version of each Secret that a MySQLUser uses. */
+  private readonly secretVersions = new Map<string, string>();
+  private readonly userStates = new Map<string, UserState>();
+  /** The password hashes that MySQL has, by user. */
+  private readonly appliedHashes = new Map<string, ReadonlySet<string>>();
+  /** The time of the last reported drift correction, by resource. */
+  private readonly corrections = new Map<string, string>();
+  /** Clusters with account settings of their own, which are reconciled even without resources. */
+  private readonly clustersWithSettings = new Set<string>();
+  /** When the pause after each cluster's last reconcile ends, by performance.now(). */
+  private readonly pauses = new Map<string, number>();
+  private readonly startedAt: string;
+  private readonly passwordDistributor: PasswordDistributor;
+  private readonly proxies: ProxyAccountPublisher;
+
+  constructor(private readonly ports: AccountControllerDependencies) {
+    this.startedAt = ports.now().toISOString();
+    this.passwordDistributor = new PasswordDistributor(ports.agents, ports.log);
+    this.proxies = new ProxyAccountPublisher(ports);
+    this.places.isShown = (cluster, hash) => this.proxies.hasPropagated(cluster, hash);
+    const failed = (cluster: string, _failures: number, error: unknown, retryMs: number): void =>
+      ports.log?.warn(
+        { cluster, retryMs, error: getErrorMessage(error) },
+        "failed to reconcile accounts and databases, will retry",
+      );
+    this.queue = new WorkQueue({ run: (key) => this.reconcileThrottled(key), failed }, QUEUE_OPTIONS);
+  }
+
+  /** The watched kinds, trimmed to the fields that are needed. */
+  readonly kinds: readonly KubeListQuery[] = [MYSQLUSER_KIND, MYSQLDATABASE_KIND].map((kind) => ({
+    apiVersion: API_VERSION,
+    kind,
+    trim: withoutThirdPartyMetadata,
+  }));
+  readonly secrets: KubeListQuery = {
+    apiVersion: "v1",
+    kind: "Secret",
+    labelled: [LABEL.user],
+    metadataOnly: true,
+    trim: trimToUserLabel,
+  };
+
+  /** Handles an object from a watch or a list. */
+  note(object: KubeObject): void {
+    if (object.kind === "Secret") return this.handleSecretEvent(object);
+    this.resources.upsert(object as AccountResource);
+    if (this.hasChanged(object)) this.enqueue(getRecordClusterKey(object as AccountResource));
+  }
+
+  /** Handles a deleted object. */
+  gone(object: KubeObject): void {
+    if (object.kind === "Secret") return this.handleSecretEvent(object, true);
+    this.resources.remove(object as AccountResource);
+    this.userStates.delete(getAccountResourceKey(object));
+    this.corrections.delete(getAccountResourceKey(object));
+    this.appliedHashes.delete(getAccountResourceKey(object));
+    // Another resource may be waiting for the same MySQL name.
+    this.enqueue(getRecordClusterKey(object as AccountResource));
+  }
+
+  /** Returns no clusters for the main queue, because accounts have their own. */
+  async sweep(): Promise<readonly string[]> {
+    for (const query of this.kinds) {
+      const all = await this.ports.kube.list<AccountResource>(query).catch((error: unknown) => {
+        // A missing CRD or permission must not stop the rest of the controller.
+        if (isUnknownKindError(error) || isForbiddenError(error)) return [];
+        throw error;
+      });
+      this.resources.replace(query.kind as AccountResource["kind"], all);
+    }
+    for (const [cluster, endMs] of this.pauses) if (endMs < performance.now()) this.pauses.delete(cluster);
+    for (const cluster of new Set([...this.resources.clusters, ...this.clustersWithSettings]))
+      this.queue.add(cluster, "routine");
+    return [];
+  }
+
+  /** Stops the queue, and resolves when the running reconciles have finished. */
+  stop(): Promise<void> {
+    return this.queue.stop();
+  }
+
+  private async reconcileThrottled(key: string): Promise<ReconcileResult | undefined> {
+    const startMs = performance.now();
+    const waitMs = (this.pauses.get(key) ?? 0) - startMs;
+    if (waitMs > 0) return { requeueAfterMs: waitMs };
+    try {
+      return await this.reconcile(key);
+    } finally {
+      const endMs = performance.now();
+      this.pauses.set(key, endMs + Math.min(BATCH_PAUSE.maxMs, BATCH_PAUSE.times * (endMs - startMs)));
+    }
+  }
+
+  /** Reconciles the accounts and databases of the cluster with this "namespace/name" key. */
+  async reconcile(key: string): Promise<ReconcileResult | undefined> {
+    const objects = this.resources.listForCluster(key);
+    const access = this.places.get(key);
+    if (objects.length === 0 && !this.needsSettingsSync(key, access)) return undefined;
+    const [namespace = "", name = ""] = key.split("/");
+    const { ports } = this;
+    const cluster = await ports.readCluster(namespace, name);
+    if (cluster === undefined && objects.length === 0) return void this.clustersWithSettings.delete(key);
+    const snapshot = { objects, cluster, place: access, now: ports.now() };
+    const dependencies: AccountReconcileDependencies = {
+      kube: ports.kube,
+      agents: ports.agents,
+      rules: ports.rules,
+      ...(ports.log && { log: ports.log }),
+      prepareSecrets: (user: UserResource, access: ClusterAccountContext) =>
+        this.prepareSecrets({ user, place: access, cluster }),
+      isPrepared: (user: UserResource, access: ClusterAccountContext) =>
+        this.getCachedSecrets({ user, place: access, cluster }) !== undefined,
+      distributeLogins: async (access: ClusterAccountContext, accounts: readonly UserWithSecrets[]) => {
+        if (cluster)
+          await this.proxies.publish(
+            cluster,
+            accounts.flatMap((one) => buildProxyLogin(one) ?? []),
+          );
+        await this.passwordDistributor.distribute(
+          access,
+          accounts.flatMap(({ login }) => login ?? []),
+        );
+      },
+      onHashesApplied: (user: UserResource, hashes: readonly string[]) =>
+        void this.appliedHashes.set(getAccountResourceKey(user), new Set(hashes)),
+      onReport: (report: AccountsReport) => this.places.recordAppliedLogins(key, report),
+      onStored: (object: AccountResource, over?: string) =>
+        this.resources.recordWrite(withoutThirdPartyMetadata(object) as AccountResource, over),
+      isNewCorrection: (object: AccountResource, at: string) => this.isNewCorrection(object, at),
+    };
+    return reconcileClusterAccounts(dependencies, snapshot);
+  }
+
+  /** True if the cluster has account settings, or has just lost them and the primary must learn that. */
+  private needsSettingsSync(key: string, access: ClusterAccountContext | undefined): boolean {
+    const was = this.clustersWithSettings.delete(key);
+    const is = hasClusterAccountSettings(access);
+    if (is) this.clustersWithSettings.add(key);
+    return is || was;
+  }
+
+  private enqueue(cluster: string): void {
+    this.queue.add(cluster);
+  }
+
+  private handleSecretEvent({ metadata }: KubeObject, isGone = false): void {
+    const { namespace = "", name, resourceVersion = "", labels } = metadata;
+    const owner = labels?.[LABEL.user];
+    const key = `${namespace}/${name}`;
+    if (owner === undefined || (this.secretVersions.get(key) === resourceVersion && !isGone)) return;
+    if (isGone) this.secretVersions.delete(key);
+    else this.secretVersions.set(key, resourceVersion);
+    const user = this.resources.findUser(namespace, owner);
+    if (user) this.enqueue(getRecordClusterKey(user));
+  }
+
+  /** Returns the cached result unless it has expired or its inputs have changed. */
+  private getCachedSecrets(task: UserTask): UserSecretsResult | undefined {
+    const known = this.userStates.get(getAccountResourceKey(task.user));
+    if (!known || this.ports.now().getTime() >= known.untilMs) return undefined;
+    const isSame =
+      known.inputs === this.buildCacheKey(task, this.getSecretVersions(task.user), known.prepared);
+    return isSame ? known.prepared : undefined;
+  }
+
+  private async prepareSecrets(task: UserTask): Promise<UserSecretsResult> {
+    const cached = this.getCachedSecrets(task);
+    if (cached) return cached;
+    const { user } = task;
+    const before = this.userStates.get(getAccountResourceKey(user));
+    const seen = this.getSecretVersions(user);
+    // Record the controller's own writes so that they do not invalidate the cache. A user's concurrent edit
+    // has a different version and does invalidate it.
+    const onWrite = ({ metadata: { namespace, name, resourceVersion = "" } }: KubeObject): void => {
+      const key = `${namespace}/${name}`;
+      // If the versions differ, the watch has already delivered this write or a later one.
+      if ((this.secretVersions.get(key) ?? "") === seen.get(name))
+        this.secretVersions.set(key, resourceVersion);
+      seen.set(name, resourceVersion);
+    };
+    let failures = 0;
+    const prepared = await this.prepareSecretsUncached(
+      task,
+      trackSecretWrites(this.ports.kube, onWrite),
+    ).catch((error: unknown) => {
+      failures = (before?.failures ?? 0) + 1;
+      return withFailure(before?.prepared, classifyAccountApiFailure(error, failures));
+    });
+    const inputs = this.buildCacheKey(task, seen, prepared);
+    const ttlMs = failures > 0 ? computeAccountRetryMs(failures) : SECRET_CACHE_TTL_MS;
+    const untilMs = Math.min(this.ports.now().getTime() + ttlMs, getNextDeadlineMs(prepared));
+    this.userStates.set(getAccountResourceKey(user), {
+      uid: user.metadata.uid,
+      inputs,
+      untilMs,
+      prepared,
+      failures,
+    });
+    return prepared;
+  }
+
+  /** Returns the versions of the user's Secrets by name, with "" for one that is missing or unlabelled. */
+  private getSecretVersions(user: UserResource): Map<string, string> {
+    const names = [
+      getConnectionSecretName(user),
+      getClientCertificateSecretName(user),
+      user.spec.password?.secretName ?? "",
+    ];
+    const { namespace } = user.metadata;
+    return new Map(names.map((name) => [name, this.secretVersions.get(`${namespace}/${name}`) ?? ""]));
+  }
+
+  private buildCacheKey(
+    { user, place: access, cluster }: UserTask,
+    versions: ReadonlyMap<string, string>,
+    prepared: UserSecretsResult,
+  ): string {
+    const { passwords, tls } = cluster?.spec ?? {};
+    const next = "record" in prepared && prepared.record.next ? prepared.record.hashes[1] : "";
+    return JSON.stringify([
+      ...[user.metadata.uid, user.spec, user.metadata.annotations?.[ANNOTATION.rotate]],
+      ...[[...versions], access.authority, access.host, access.port, passwords, tls],
+      this.getAcceptedHashes(user).has(next ?? ""),
+    ]);
+  }
+
+  private async prepareSecretsUncached(
+    { user, place: access, cluster }: UserTask,
+    kube: SecretsClient,
+  ): Promise<UserSecretsResult> {
+    const { settings, now } = this.ports;
+    const { passwords, tls } = cluster?.spec ?? {};
+    const versions = this.getSecretVersions(user);
+    const isNew = user.status?.secret === undefined && versions.get(getConnectionSecretName(user)) === "";
+    const context = {
+      kube,
+      now: now(),
+      authority: access.authority,
+      host: access.host,
+      port: access.port,
+      cluster: {
+        name: user.spec.cluster,
+        namespace: getClusterNamespace(user),
+        domain: settings.clusterDomain,
+      },
+      passwords,
+      tls,
+      overlapMs: getPasswordOverlapMs(passwords),
+      inMysql: this.getAcceptedHashes(user),
+      hasCertificate: versions.get(getClientCertificateSecretName(user)) !== "",
+      ...this.getPreviousRecord(user),
+    };
+    return reconcileUserSecrets({ ...context, isNew }, user).catch((error: unknown) => {
+      // The Secret existed after all, or was written concurrently.
+      if (!(error instanceof KubeError) || error.status !== 409) throw error;
+      return reconcileUserSecrets({ ...context, isNew: false }, user);
+    });
+  }
+
+  /** Returns the hashes of the passwords that both MySQL and all proxies accept. */
+  private getAcceptedHashes(user: UserResource): ReadonlySet<string> {
+    const hashes = [...(this.appliedHashes.get(getAccountResourceKey(user)) ?? [])];
+    return new Set(hashes.filter((hash) => this.proxies.hasPropagated(getRecordClusterKey(user), hash)));
+  }
+
+  /** Returns the password record last seen in the user's Secret. */
+  private getPreviousRecord(user: UserResource): { readonly former?: PasswordRecord } {
+    const known = this.userStates.get(getAccountResourceKey(user));
+    return known && known.uid === user.metadata.uid && "record" in known.prepared
+      ? { former: known.prepared.record }
+      : {};
+  }
+
+  private isNewCorrection(object: AccountResource, at: string): boolean {
+    const key = getAccountResourceKey(object);
+    const last = this.corrections.get(key) ?? this.startedAt;
+    if (at <= last) return false;
+    this.corrections.set(key, at);
+    return true;
+  }
+}
+
+/** After a failure, the account keeps its passwords while the rest of its spec is still applied. */
+const withFailure = (before: UserSecretsResult | undefined, failure: AccountApiFailure): UserSecretsResult =>
+  before && "record" in before ? { ...before, trouble: failure } : { ...failure, trouble: failure };
+
+/** Returns when an overlap ends or a renewal is due, whichever comes first. */
+function getNextDeadlineMs(prepared: UserSecretsResult): number {
+  if (!("record" in prepared)) return Infinity;
+  return Math.min(Date.parse(prepared.record.until ?? "") || Infinity, prepared.dueMs ?? Infinity);
+}
+
+function trimToUserLabel(object: KubeObject): KubeObject {
+  const { labels = {} } = object.metadata;
+  const user = labels[LABEL.user];
+  const found = trimToObjectIdentity(object);
+  return user === undefined
+    ? found
+    : { ...found, metadata: { ...found.metadata, labels: { ...found.metadata.labels, [LABEL.user]: user } } };
+}

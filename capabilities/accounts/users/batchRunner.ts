@@ -1,0 +1,57 @@
+/**
+ * Processes the resources of one reconcile with limited concurrency. A failure is written to the affected
+ * resource's status, and the others continue.
+ */
+import { getErrorMessage } from "../../../lib/errorMessage";
+import type { ControllerLogger } from "../../../lib/kube/log";
+import type { ReconcileResult } from "../../core/run/queue";
+import { getAccountResourceKey, type AccountResource } from "./resources";
+import { classifyAccountApiFailure, type AccountApiFailure } from "./apiFailure";
+
+const MAX_CONCURRENCY = 8;
+export const ACCOUNT_FAILURE_REQUEUE_MS = 10_000;
+
+export class AccountBatchRunner {
+  private readonly failed = new Map<string, string>();
+
+  /** `reportFailure` writes a failure to the resource's status. */
+  constructor(
+    private readonly reportFailure: (object: AccountResource, trouble: AccountApiFailure) => Promise<void>,
+    private readonly log?: ControllerLogger,
+  ) {}
+
+  /** Returns the results of the successful calls, in input order. */
+  async runEach<T extends AccountResource, R>(
+    all: readonly T[],
+    work: (one: T) => Promise<R>,
+  ): Promise<readonly R[]> {
+    const results: R[][] = all.map(() => []);
+    const queue = all.entries();
+    const worker = async (): Promise<void> => {
+      for (const [at, one] of queue)
+        await work(one).then(
+          (result) => void (results[at] = [result]),
+          (error: unknown) => this.fail(one, error),
+        );
+    };
+    await Promise.all(Array.from({ length: MAX_CONCURRENCY }, worker));
+    return results.flat();
+  }
+
+  /** Logs one line for all failures and returns the requeue delay, if there were any. */
+  finish(): ReconcileResult | undefined {
+    const [first] = this.failed;
+    if (!first) return undefined;
+    const [object, error] = first;
+    this.log?.warn(
+      { object, error, objects: this.failed.size },
+      "failed to reconcile some accounts or databases, will retry",
+    );
+    return { requeueAfterMs: ACCOUNT_FAILURE_REQUEUE_MS };
+  }
+
+  private async fail(object: AccountResource, error: unknown): Promise<void> {
+    this.failed.set(getAccountResourceKey(object), getErrorMessage(error));
+    await this.reportFailure(object, classifyAccountApiFailure(error)).catch(() => undefined); // finish() logs the failure.
+  }
+}

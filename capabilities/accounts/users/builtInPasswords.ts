@@ -1,0 +1,189 @@
+/**
+ * Rotates the passwords in `<cluster>-app` and `<cluster>-root` according to `spec.passwords.rotate`. As with
+ * MySQLUsers, MySQL learns the next password first. The agents see it in their mounted Secrets minutes later.
+ */
+import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
+import type { DesiredLogin } from "../../../api/wire/users";
+import { resourceNames } from "../../../api/kinds/names";
+import { createPasswordGenerator } from "../../core/cluster/password";
+import { decodeSecretValue } from "../../core/cluster/secrets";
+import { toObjectRef, type Secret } from "../../../lib/kube/objects";
+import { buildEventObject, recordKubeEvents } from "../../../lib/kube/events";
+import { KubeError } from "../../../lib/kube/port";
+import type { ReconcileContext } from "../../core/run/context";
+import {
+  isPasswordInRecord,
+  parsePasswordRecord,
+  updatePasswordRecord,
+  advancePasswordRotation,
+  type PasswordRecord,
+} from "./passwords";
+import { getPasswordOverlapMs } from "./policy";
+import { describePasswordChange, PASSWORD_HASHES_KEY, NEXT_PASSWORD_KEY } from "./secrets";
+import type { RecreatedSecretTracker } from "./recreatedSecrets";
+
+/**
+ * Returns the logins to send to the primary. `isInMysql` reports whether the primary has confirmed a hash.
+ */
+export async function rotateBuiltInPasswords(
+  context: ReconcileContext,
+  isInMysql: (hash: string) => boolean,
+  seen: RecreatedSecretTracker,
+): Promise<readonly DesiredLogin[]> {
+  const { name, secrets } = context;
+  const { uid } = context.cluster.metadata;
+  const own = [resourceNames.appSecret(name), resourceNames.rootSecret(name)].flatMap(
+    (one) => secrets.get(one) ?? [],
+  );
+  const logins = await Promise.all(
+    own.map(async (secret) => {
+      const login = await rotateLogin(context, secret, {
+        isInMysql,
+        former: seen.getPreviousPassword(secret, uid),
+      });
+      seen.remember(secret, uid);
+      return login;
+    }),
+  );
+  await reportRecreatedSystemSecret(context, seen);
+  return logins.flatMap((login) => login ?? []);
+}
+
+/** Only emits an event, because the agents apply the system passwords themselves. */
+async function reportRecreatedSystemSecret(
+  { kube, cluster, name, now, secrets }: ReconcileContext,
+  seen: RecreatedSecretTracker,
+): Promise<void> {
+  const secret = secrets.get(resourceNames.systemSecret(name));
+  if (!secret) return;
+  if (seen.getPreviousPassword(secret, cluster.metadata.uid) !== undefined) {
+    const message = `Secret ${secret.metadata.name} was deleted and has been recreated with new passwords. All members will switch to them within minutes.`;
+    const event = buildEventObject(cluster, { reason: "PasswordsRotated", message }, now);
+    // A read-only reconcile throws here, so the next reconcile emits the event.
+    await kube.create(event).catch((error: unknown) => {
+      if (!(error instanceof KubeError)) throw error;
+    });
+  }
+  seen.remember(secret, cluster.metadata.uid);
+}
+
+const HOUR_MS = 3_600_000;
+
+interface LoginHistory {
+  readonly isInMysql: (hash: string) => boolean;
+  /** The password of the deleted Secret that this one replaces. */
+  readonly former: string | undefined;
+}
+
+async function rotateLogin(
+  context: ReconcileContext,
+  secret: Secret,
+  history: LoginHistory,
+): Promise<DesiredLogin | undefined> {
+  const { now, cluster } = context;
+  const { passwords } = cluster.spec;
+  const currentPassword = decodeSecretValue(secret, "password");
+  const stored =
+    parsePasswordRecord(decodeSecretValue(secret, PASSWORD_HASHES_KEY)) ??
+    buildPreviousRecord(history.former, now);
+  const everyMs = passwords?.rotate === undefined ? undefined : computeMaxPasswordAgeMs(undefined, passwords);
+  // After rotation is disabled, a previous password must still be expired on time.
+  if (currentPassword === "" || (everyMs === undefined && stored === undefined)) return undefined;
+  const overlapMs = getPasswordOverlapMs(passwords);
+  if (
+    everyMs === undefined &&
+    isRecordObsolete(currentPassword, stored, { ...history, beforeMs: now.getTime() - overlapMs })
+  ) {
+    await patchSecretValues(context, secret, { [PASSWORD_HASHES_KEY]: undefined });
+    return undefined;
+  }
+  const known = updatePasswordRecord(currentPassword, stored, { now, overlapMs });
+  return applyRotationStep(context, secret, { ...history, had: currentPassword, known, everyMs, overlapMs });
+}
+
+interface RotationInput extends LoginHistory {
+  readonly had: string;
+  readonly known: PasswordRecord;
+  /** The rotation interval, or undefined if rotation is disabled. */
+  readonly everyMs: number | undefined;
+  readonly overlapMs: number;
+}
+
+async function applyRotationStep(
+  context: ReconcileContext,
+  secret: Secret,
+  { isInMysql, former, had: currentPassword, known, everyMs = Infinity, overlapMs }: RotationInput,
+): Promise<DesiredLogin> {
+  const { now, cluster } = context;
+  const { password, next, record } = advancePasswordRotation(
+    {
+      password: currentPassword,
+      record: known,
+      next: decodeSecretValue(secret, NEXT_PASSWORD_KEY) || undefined,
+    },
+    {
+      now,
+      overlapMs,
+      makePassword: createPasswordGenerator(cluster.spec.passwords),
+      // A password with a line break has two forms, which use both slots in MySQL.
+      isDue:
+        currentPassword.trim() === currentPassword && now.getTime() >= Date.parse(known.changedAt) + everyMs,
+      isKnown: isInMysql(known.hashes[1] ?? ""),
+    },
+  );
+  await patchSecretValues(context, secret, {
+    password,
+    [PASSWORD_HASHES_KEY]: JSON.stringify(record),
+    [NEXT_PASSWORD_KEY]: next,
+  });
+  if (password !== currentPassword || former !== undefined)
+    await emitRotationEvent(
+      context,
+      describePasswordChange(secret.metadata.name, { until: record.until, wasDeleted: former !== undefined }),
+    );
+  const { name } = secret.metadata;
+  return { owner: `Secret ${name}`, name: decodeSecretValue(secret, "username"), hashes: record.hashes };
+}
+
+/**
+ * True once MySQL has had only this password for a while. From then on an edit replaces it immediately, as in
+ * any Secret that is not rotated.
+ */
+function isRecordObsolete(
+  currentPassword: string,
+  stored: PasswordRecord | undefined,
+  { isInMysql, beforeMs }: LoginHistory & { readonly beforeMs: number },
+): boolean {
+  const [current = "", former] = stored?.hashes ?? [];
+  const isOld = Date.parse(stored?.changedAt ?? "") + HOUR_MS < beforeMs;
+  return former === undefined && isOld && isInMysql(current) && isPasswordInRecord(stored, currentPassword);
+}
+
+const emitRotationEvent = (context: ReconcileContext, message: string): Promise<void> =>
+  recordKubeEvents(context, context.cluster, [{ reason: "PasswordsRotated", message }], context.now);
+
+const buildPreviousRecord = (password: string | undefined, now: Date): PasswordRecord | undefined =>
+  password === undefined || password === ""
+    ? undefined
+    : updatePasswordRecord(password, undefined, { now, overlapMs: 0 });
+
+/** An undefined value removes the key. */
+async function patchSecretValues(
+  { kube }: ReconcileContext,
+  secret: Secret,
+  values: Readonly<Record<string, string | undefined>>,
+): Promise<void> {
+  const changed = Object.entries(values).filter(
+    ([key, value]) => (value ?? "") !== decodeSecretValue(secret, key),
+  );
+  if (changed.length === 0) return;
+  const data = changed.map(([key, value]) => [
+    key,
+    value === undefined ? null : Buffer.from(value).toString("base64"),
+  ]);
+  const { resourceVersion } = secret.metadata; // A concurrent write must cause a conflict.
+  await kube.patch(toObjectRef(secret), {
+    metadata: { resourceVersion },
+    data: Object.fromEntries(data) as object,
+  });
+}

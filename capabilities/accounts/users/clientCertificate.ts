@@ -1,0 +1,122 @@
+/**
+ * Manages the `<name>-client` Secret, which holds a client certificate signed by the cluster's CA. The
+ * account uses REQUIRE SUBJECT, so the certificate works for that account only. Renewal keeps the subject,
+ * while deleting the Secret produces a new one.
+ */
+import { randomBytes } from "node:crypto";
+import { parseDurationMs } from "../../../api/kinds/duration";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
+import { resourceNames } from "../../../api/kinds/names";
+import { getClusterNamespace } from "../../../api/kinds/object";
+import { findCertificateRenewalReason, computeValidityFromMs } from "../../core/cluster/certificateRenewal";
+import {
+  issueCertificate,
+  inspectCertificate,
+  type CertificateKeyPair,
+} from "../../core/cluster/certificates";
+import { decodeSecretValue } from "../../core/cluster/secrets";
+import { toObjectRef, type Secret } from "../../../lib/kube/objects";
+import type { UserResource } from "./resources";
+import {
+  isSecretManagedForUser,
+  readUserSecret,
+  writeUserSecret,
+  type SecretsClient,
+  type UserSecretTarget,
+} from "./managedSecrets";
+
+export interface ClientCertificateContext {
+  readonly kube: SecretsClient;
+  readonly now: Date;
+  /** The PEM CA bundle with which clients verify mysqld. */
+  readonly authority: string;
+  /** The cluster's settings, which determine the certificate's lifetime. */
+  readonly tls: MySQLCluster["spec"]["tls"];
+  /** True if the Secret is known to exist. */
+  readonly isThere: boolean;
+}
+
+export interface ClientCertificate {
+  /** The subject in MySQL's format, such as "/CN=orders-api.5f0c…". */
+  readonly subject: string;
+  /** When renewal is due, in Unix milliseconds. */
+  readonly renewMs: number;
+}
+
+export const getClientCertificateSecretName = ({ metadata }: Pick<MySQLUser, "metadata">): string =>
+  `${metadata.name}-client`;
+
+/** Returns undefined if the user needs no certificate, and an error message if it cannot be issued. */
+export async function reconcileClientCertificate(
+  context: ClientCertificateContext,
+  user: UserResource,
+): Promise<ClientCertificate | string | undefined> {
+  const { kube, isThere: secretExists } = context;
+  const name = getClientCertificateSecretName(user);
+  if (user.spec.clientCertificate !== true) {
+    if (secretExists) await deleteClientSecret(kube, user);
+    return undefined;
+  }
+  const stored = await readUserSecret(kube, user, name);
+  if (stored && !isSecretManagedForUser(stored, user))
+    return `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`;
+  const signer = await readSigner(kube, user);
+  return typeof signer === "string" ? signer : issueIfDue(context, { user, name, stored }, signer);
+}
+
+async function issueIfDue(
+  context: ClientCertificateContext,
+  target: UserSecretTarget,
+  signer: CertificateKeyPair,
+): Promise<ClientCertificate> {
+  const { kube, now, authority, tls } = context;
+  const { user, stored } = target;
+  const lifeMs = parseDurationMs(tls?.duration ?? "90d");
+  const renewBeforeMs = parseDurationMs(tls?.renewBefore ?? "30d");
+  const existing = {
+    certificate: decodeSecretValue(stored, "tls.crt"),
+    key: decodeSecretValue(stored, "tls.key"),
+  };
+  const found = await inspectCertificate(existing.certificate, signer.certificate);
+  const known = found && parseAccountCommonName(found.subject, getAccountName(user));
+  const isGood = known !== undefined && !findCertificateRenewalReason(found, [], { now, renewBeforeMs });
+  const commonName = known ?? `${getAccountName(user)}.${randomBytes(12).toString("hex")}`;
+  const validity = isGood && found ? found : computeValidityFromMs(lifeMs, now);
+  const names = { commonName, dnsNames: [dnsName(user)], usages: ["client"] as const };
+  const pair = isGood ? existing : await issueCertificate(signer, { ...names, ...validity });
+  await writeUserSecret(kube, target, {
+    "tls.crt": pair.certificate,
+    "tls.key": pair.key,
+    "ca.crt": authority,
+  });
+  return { subject: `/CN=${commonName}`, renewMs: validity.notAfter.getTime() - renewBeforeMs };
+}
+
+/** Returns the common name, such as "orders-api.5f0c…", if the certificate was issued for this account. */
+function parseAccountCommonName(subject: string, account: string): string | undefined {
+  const name = subject.replace(/^CN=/, "");
+  const isOwn = name.startsWith(`${account}.`) && /^[0-9a-f]{24}$/.test(name.slice(account.length + 1));
+  return isOwn ? name : undefined;
+}
+
+/** This name must differ from every name that agents accept as a peer. */
+const dnsName = ({ spec }: UserResource): string => `user.${spec.cluster}.porpoise`;
+
+async function readSigner(kube: SecretsClient, user: UserResource): Promise<CertificateKeyPair | string> {
+  const name = resourceNames.caSecret(user.spec.cluster);
+  const ref = { apiVersion: "v1", kind: "Secret", namespace: getClusterNamespace(user), name };
+  const secret = await kube.get<Secret>(ref);
+  const pair = {
+    certificate: decodeSecretValue(secret, "tls.crt"),
+    key: decodeSecretValue(secret, "tls.key"),
+  };
+  if (pair.certificate !== "" && pair.key !== "") return pair;
+  return `Waiting for Secret ${name} to contain tls.crt and tls.key, which are needed to sign the client certificate.`;
+}
+
+async function deleteClientSecret(kube: SecretsClient, user: UserResource): Promise<void> {
+  const stored = await readUserSecret(kube, user, getClientCertificateSecretName(user));
+  if (stored && isSecretManagedForUser(stored, user))
+    await kube.delete(toObjectRef(stored), stored.metadata.uid);
+}

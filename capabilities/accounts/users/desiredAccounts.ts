@@ -1,0 +1,83 @@
+/** Builds the document of desired accounts and databases that the leader's agent applies. */
+import { createHash } from "node:crypto";
+import type { DesiredAccounts, DesiredDatabase, DesiredGrant, DesiredUser } from "../../../api/wire/users";
+import { getDatabaseName } from "../../../api/kinds/mysqldatabase";
+import { MySQLUserDefaults } from "../../../api/generated/mysqluser";
+import { getAccountName } from "../../../api/kinds/mysqluser";
+import { formatAccountOwner, type DatabaseResource, type UserResource } from "./resources";
+
+/** `hashes` is empty for an account that is to be dropped. `subject` is that of its client certificate. */
+export function buildDesiredUser(
+  user: UserResource,
+  hashes: readonly string[],
+  subject?: string,
+): DesiredUser {
+  const { spec } = user;
+  const {
+    connections = 0,
+    queriesPerHour = 0,
+    updatesPerHour = 0,
+    connectionsPerHour = 0,
+  } = spec.limits ?? {};
+  return {
+    owner: formatAccountOwner(user),
+    name: getAccountName(user),
+    present: shouldExistInMysql(user),
+    adopt: spec.adopt === true,
+    hosts: spec.hosts ?? MySQLUserDefaults.hosts,
+    hashes,
+    require: spec.require ?? "none",
+    ...(spec.password && { expires: true as const }),
+    ...(subject !== undefined && { subject }),
+    grants: (spec.grants ?? []).map(buildDesiredGrant),
+    roles: spec.roles ?? [],
+    limits: { connections, queriesPerHour, updatesPerHour, connectionsPerHour },
+    locked: spec.locked === true,
+  };
+}
+
+const buildDesiredGrant = ({
+  scope,
+  privileges,
+  preset,
+  grantOption = false,
+}: NonNullable<UserResource["spec"]["grants"]>[number]): DesiredGrant => ({
+  scope,
+  grantOption,
+  ...(privileges && { privileges }),
+  ...(preset && { preset }),
+});
+
+export function buildDesiredDatabase(database: DatabaseResource): DesiredDatabase {
+  const { charset, collation, adopt, readOnly, encrypted } = database.spec;
+  return {
+    owner: formatAccountOwner(database),
+    name: getDatabaseName(database),
+    present: shouldExistInMysql(database),
+    adopt: adopt === true,
+    ...(charset !== undefined && { charset }),
+    ...(collation !== undefined && { collation }),
+    ...(encrypted === true && { encrypted }),
+    readOnly: readOnly === true,
+  };
+}
+
+export const shouldExistInMysql = ({ metadata, spec }: UserResource | DatabaseResource): boolean =>
+  metadata.deletionTimestamp === undefined && spec.ensure !== "absent";
+
+/** The revision is a hash of the content. The agent reports which revision it is applying. */
+export function buildAccountsDocument(
+  clusterId: string,
+  { users = [], databases = [], ...more }: Partial<Omit<DesiredAccounts, "clusterId" | "revision">>,
+): DesiredAccounts {
+  const byOwner = (a: { readonly owner: string }, b: { readonly owner: string }): number =>
+    a.owner < b.owner ? -1 : 1;
+  const content = {
+    clusterId,
+    users: [...users].sort(byOwner),
+    databases: [...databases].sort(byOwner),
+    ...more,
+  };
+  const revision = createHash("sha256").update(JSON.stringify(content)).digest("hex").slice(0, 32);
+  return { ...content, revision };
+}

@@ -1,0 +1,92 @@
+/**
+ * Sends the passwords of MySQLUsers to every member's agent, which logs each account in once to fill its
+ * mysqld's authentication cache (docs/adr/0011). Agents keep passwords only in memory, so a restarted agent
+ * receives all of them again.
+ */
+import type { PasswordsResponse } from "../../../api/wire/passwords";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { AgentTooOldError, type AgentAddress, type AgentClient } from "../../../lib/agentClient/client";
+import type { ControllerLogger } from "../../../lib/kube/log";
+import type { ClusterAccountContext } from "./reconciler";
+import type { UserSecretsResult } from "./secrets";
+
+export type AgentPasswordClient = Pick<AgentClient, "putPasswords">;
+
+interface SentPasswords {
+  readonly since: string;
+  readonly hashes: Set<string>;
+  readonly usedMs: number;
+}
+
+/** An agent that has not been contacted for this long is assumed to be gone. */
+const AGENT_EXPIRY_MS = 600_000;
+
+/** Each password adds about 150 bytes. */
+const MAX_PASSWORDS_PER_REQUEST = 1_000;
+
+export class PasswordDistributor {
+  /** Keyed by the agent's host name. */
+  private readonly sent = new Map<string, SentPasswords>();
+
+  constructor(
+    private readonly agents: AgentPasswordClient,
+    private readonly log?: ControllerLogger,
+  ) {}
+
+  /** A failure of one agent blocks nothing else. The next reconcile retries it. */
+  async distribute(
+    { leader, members = [] }: ClusterAccountContext,
+    logins: Iterable<UserSecretsResult>,
+  ): Promise<void> {
+    if (!leader) return;
+    const all = [...logins].flatMap((login) => ("passwords" in login ? Object.entries(login.passwords) : []));
+    if (all.length === 0) return;
+    const { clusterId, credentials } = leader;
+    const sendToMember = async (address: AgentAddress): Promise<void> => {
+      const send = (batch: typeof all): Promise<PasswordsResponse> =>
+        this.agents.putPasswords(address, credentials, { clusterId, passwords: Object.fromEntries(batch) });
+      await this.sendMissing(address.host, all, send);
+    };
+    await Promise.all(
+      members.map((address) =>
+        sendToMember(address).catch((error: unknown) => {
+          if (error instanceof AgentTooOldError) return;
+          this.log?.warn(
+            { agent: address.host, error: getErrorMessage(error) },
+            "failed to send account passwords to the agent",
+          );
+        }),
+      ),
+    );
+  }
+
+  private async sendMissing(
+    agent: string,
+    all: readonly (readonly [string, string])[],
+    send: (batch: [string, string][]) => Promise<PasswordsResponse>,
+  ): Promise<void> {
+    const listUnsent = (): [string, string][] => {
+      const hashes = this.sent.get(agent)?.hashes;
+      return all.filter(([hash]) => hashes?.has(hash) !== true).map(([hash, password]) => [hash, password]);
+    };
+    let batch = listUnsent().slice(0, MAX_PASSWORDS_PER_REQUEST);
+    do {
+      const { since } = await send(batch);
+      const before = this.sent.get(agent);
+      const hashes = before?.since === since ? before.hashes : new Set<string>();
+      batch.forEach(([hash]) => hashes.add(hash));
+      this.sent.delete(agent);
+      this.sent.set(agent, { since, hashes, usedMs: performance.now() });
+      batch = listUnsent().slice(0, MAX_PASSWORDS_PER_REQUEST);
+    } while (batch.length > 0);
+    this.evictUnused(performance.now() - AGENT_EXPIRY_MS);
+  }
+
+  /** Relies on the map being ordered from least to most recently used. */
+  private evictUnused(beforeMs: number): void {
+    for (const [agent, { usedMs }] of this.sent) {
+      if (usedMs >= beforeMs) return;
+      this.sent.delete(agent);
+    }
+  }
+}

@@ -1,0 +1,368 @@
+/**
+ * Reconciles all MySQLUsers and MySQLDatabases of one cluster: creates their Secrets, sends the desired state
+ * to the leader's agent, and writes its report to their status. The reconcile is idempotent.
+ */
+import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import type { EventReason } from "../../../api/kinds/events";
+import { CLEANUP_FINALIZER } from "../../../api/kinds/labels";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
+import { getAccountName, MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
+import { resourceNames } from "../../../api/kinds/names";
+import { recordKubeEvents } from "../../../lib/kube/events";
+import { toObjectRef } from "../../../lib/kube/objects";
+import { computeMergePatch } from "../../../lib/kube/patch";
+import { KubeError, type KubeClient } from "../../../lib/kube/port";
+import { emitRecordEvent, removeRecordFinalizer } from "../../core/records/store";
+import type { ReconcileResult } from "../../core/run/queue";
+import { hasClusterAccountSettings, type ClusterAccountContext } from "./reconciler";
+import {
+  syncAccountsWithAgent,
+  sendAccountRemovals,
+  formatRetainPolicyHint,
+  type AccountSyncResult,
+  type AccountSyncRequest,
+  type AccountSyncDependencies,
+} from "./syncWithAgent";
+import { shouldExistInMysql } from "./desiredAccounts";
+import { classifyAccountResources, isRetainedOnDeletion } from "./classify";
+import {
+  isUserResource,
+  getAccountResourceKey,
+  type AccountResource,
+  type AccountResourceValidators,
+  type UserResource,
+} from "./resources";
+import {
+  buildOutcomeFromAgentState,
+  buildAccountResourceStatus,
+  buildApiFailureOutcome,
+  buildPendingOutcome,
+  type AccountReconcileOutcome,
+} from "./outcome";
+import { getClientCertificateSecretName } from "./clientCertificate";
+import { orphanUserSecret } from "./managedSecrets";
+import type { UserWithSecrets } from "./proxyAccounts";
+import { getConnectionSecretName, type UserSecretsResult } from "./secrets";
+import type { AccountApiFailure } from "./apiFailure";
+import { ACCOUNT_FAILURE_REQUEUE_MS, AccountBatchRunner } from "./batchRunner";
+import {
+  clearPendingAccountDrops,
+  needsDeferredAccountDrop,
+  recordPendingAccountDrops,
+  findResolvedAccountDrops,
+} from "./pendingDrops";
+
+export interface AccountReconcileDependencies extends AccountSyncDependencies {
+  readonly kube: KubeClient;
+  readonly rules: AccountResourceValidators;
+  /** Brings a user's Secrets up to date. */
+  prepareSecrets(user: UserResource, access: ClusterAccountContext): Promise<UserSecretsResult>;
+  /** Returns true if the user's Secrets are known to be up to date. */
+  isPrepared(user: UserResource, access: ClusterAccountContext): boolean;
+  /** Gives the logins to every member and proxy, before the accounts are created. */
+  distributeLogins(access: ClusterAccountContext, accounts: readonly UserWithSecrets[]): Promise<void>;
+  /** Records that MySQL has these hashes, which lets a rotation continue. */
+  onHashesApplied(user: UserResource, hashes: readonly string[]): void;
+  /** Receives the primary's report. */
+  onReport(report: AccountsReport): void;
+  /** Receives an object that has just been written. */
+  onStored(object: AccountResource, supersededVersion: string | undefined): void;
+  /** Returns true the first time that a drift correction is seen. */
+  isNewCorrection(object: AccountResource, at: string): boolean;
+}
+
+export interface ClusterAccountsSnapshot {
+  readonly objects: readonly AccountResource[];
+  readonly cluster: MySQLCluster | undefined;
+  readonly place: ClusterAccountContext | undefined;
+  readonly now: Date;
+}
+
+/** Applies while the agent is still working or a rotation is in progress. */
+const POLL_INTERVAL_MS = 1_000;
+const AGENT_RETRY_MS = 5_000;
+
+export async function reconcileClusterAccounts(
+  ports: AccountReconcileDependencies,
+  snapshot: ClusterAccountsSnapshot,
+): Promise<ReconcileResult | undefined> {
+  const { objects, cluster, place: access, now } = snapshot;
+  const { told: blocked, open: found, done } = classifyAccountResources(objects, cluster, ports.rules);
+  const runner = new AccountBatchRunner(
+    (object, failure) => reportFailure(ports, object, { trouble: failure, now }),
+    ports.log,
+  );
+  const left = done.filter(needsDeferredAccountDrop);
+  const unrecorded = recordPendingAccountDrops(ports.kube, left);
+  await runner.runEach(done, async (object) => {
+    if (needsDeferredAccountDrop(object) && (await unrecorded).includes(object))
+      await warnAccountNotDropped(ports, object);
+    await releaseResource(ports, object);
+  });
+  const request = { objects, place: access, isPaused: cluster?.spec.paused === true };
+  await removeFirst(ports, found, request);
+  const outcomes = new Map(blocked);
+  await runner.runEach([...outcomes.keys()], async (object) => {
+    const outcome = outcomes.get(object);
+    if (outcome) await updateStatus(ports, object, { outcome, now });
+  });
+  if (found.length === 0 && objects.length > 0 && !hasClusterAccountSettings(access)) return runner.finish();
+  const open = await runner.runEach(found, (object) => ensureFinalizer(ports, object));
+  const prepared = await prepareAll(ports, runner, { open, place: access });
+  const accounts = open
+    .filter(isUserResource)
+    .map((user) => ({ user, login: prepared.get(getAccountResourceKey(user)) }));
+  if (access) await ports.distributeLogins(access, accounts);
+  const syncResult = await syncAccountsWithAgent(ports, { ...request, open, prepared });
+  if ("report" in syncResult) await handleReport(ports, snapshot, syncResult.report);
+  const states =
+    "report" in syncResult ? indexStates(syncResult.report) : new Map<string, DeclaredObjectState>();
+  await runner.runEach(open, async (object) => {
+    const [login, state] = [
+      prepared.get(getAccountResourceKey(object)),
+      states.get(getAccountResourceKey(object)),
+    ];
+    const outcome = decideOutcome(syncResult, object, { login, state });
+    if (outcome) await applyResult(ports, object, { outcome, now, login, state });
+  });
+  const failed = runner.finish();
+  return decideRequeue(syncResult, prepared) ?? failed;
+}
+
+async function handleReport(
+  ports: AccountReconcileDependencies,
+  snapshot: ClusterAccountsSnapshot,
+  report: AccountsReport,
+): Promise<void> {
+  ports.onReport(report);
+  const { cluster, objects, place: access, now } = snapshot;
+  const { dropped, taken } = findResolvedAccountDrops(access?.withdrawn ?? [], objects, report);
+  if (!cluster || dropped.length + taken.length === 0) return;
+  const { namespace = "", name } = cluster.metadata;
+  const forgotten = await clearPendingAccountDrops(
+    ports.kube,
+    [namespace, name],
+    [...dropped, ...taken],
+  ).catch((error: unknown) => {
+    ports.log?.warn(
+      { cluster: name, error: getErrorMessage(error) },
+      "failed to clear completed account drops from the system Secret",
+    );
+    return []; // The next reconcile retries.
+  });
+  const completed = forgotten.filter(({ owner }) => dropped.some((one) => one.owner === owner));
+  if (completed.length === 0) return;
+  const who = completed.map((one) => `${one.name} (MySQLUser ${one.owner})`).join(", ");
+  const message = `Dropped the accounts of MySQLUsers that were deleted while the cluster did not exist: ${who}.`;
+  await recordKubeEvents(ports, cluster, [{ reason: "Dropped", message }], now);
+}
+
+/** Drops accounts without waiting for the Secrets of other users. */
+async function removeFirst(
+  ports: AccountReconcileDependencies,
+  found: readonly AccountResource[],
+  request: Omit<AccountSyncRequest, "open" | "prepared">,
+): Promise<void> {
+  const { place: access } = request;
+  const users = found.filter(isUserResource);
+  const leaving = users.filter((one) => !shouldExistInMysql(one) && !isUpToDate(one));
+  const allPrepared =
+    !access || users.every((one) => !shouldExistInMysql(one) || ports.isPrepared(one, access));
+  if (leaving.length > 0 && !allPrepared)
+    await sendAccountRemovals(ports, { ...request, open: leaving, prepared: new Map() });
+}
+
+async function prepareAll(
+  ports: AccountReconcileDependencies,
+  runner: AccountBatchRunner,
+  { open, place: access }: Pick<AccountSyncRequest, "open" | "place">,
+): Promise<ReadonlyMap<string, UserSecretsResult>> {
+  const prepared = new Map<string, UserSecretsResult>();
+  if (!access) return prepared;
+  const users = open
+    .filter(isUserResource)
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  await runner.runEach(
+    users,
+    async (user) => void prepared.set(getAccountResourceKey(user), await ports.prepareSecrets(user, access)),
+  );
+  return prepared;
+}
+
+/** Returns undefined if the status should stay unchanged. */
+function decideOutcome(
+  syncResult: AccountSyncResult,
+  object: AccountResource,
+  found: Pick<ResourceResult, "login" | "state">,
+): AccountReconcileOutcome | undefined {
+  const failure = found.login?.trouble;
+  if (failure && shouldExistInMysql(object) && !isIgnorable(failure, object))
+    return buildApiFailureOutcome(object, failure);
+  if ("report" in syncResult) return readOutcomeFromReport(syncResult.report, object, found);
+  // A failover does not affect existing accounts, so only resources with pending changes report the wait.
+  return isUpToDate(object) ? undefined : syncResult.waits(object);
+}
+
+const isIgnorable = (failure: AccountApiFailure, object: AccountResource): boolean =>
+  failure.isPassing === true && isUpToDate(object);
+
+async function reportFailure(
+  ports: AccountReconcileDependencies,
+  object: AccountResource,
+  { trouble: failure, now }: { readonly trouble: AccountApiFailure; readonly now: Date },
+): Promise<void> {
+  if (!isIgnorable(failure, object))
+    await updateStatus(ports, object, { outcome: buildApiFailureOutcome(object, failure), now });
+}
+
+function decideRequeue(
+  syncResult: AccountSyncResult,
+  prepared: ReadonlyMap<string, UserSecretsResult>,
+): ReconcileResult | undefined {
+  const isWorking = "report" in syncResult && !syncResult.report.isComplete;
+  const logins = [...prepared.values()];
+  const rotates = logins.some((login) => "record" in login && login.record.next);
+  if (isWorking || rotates) return { requeueAfterMs: POLL_INTERVAL_MS };
+  if ("waits" in syncResult && syncResult.isBrief) return { requeueAfterMs: AGENT_RETRY_MS };
+  return logins.some(({ trouble: failure }) => failure)
+    ? { requeueAfterMs: ACCOUNT_FAILURE_REQUEUE_MS }
+    : undefined;
+}
+
+const isUpToDate = ({ metadata, status }: AccountResource): boolean =>
+  status?.phase === "Ready" &&
+  status.observedGeneration === metadata.generation &&
+  metadata.deletionTimestamp === undefined;
+
+/** Must run before anything is created. A resource admitted while the webhooks were down has no finalizer. */
+async function ensureFinalizer(
+  ports: AccountReconcileDependencies,
+  object: AccountResource,
+): Promise<AccountResource> {
+  const { finalizers = [], resourceVersion, deletionTimestamp } = object.metadata;
+  if (deletionTimestamp !== undefined || finalizers.includes(CLEANUP_FINALIZER)) return object;
+  const change = { metadata: { resourceVersion, finalizers: [...finalizers, CLEANUP_FINALIZER] } };
+  const stored = await ports.kube.patch<AccountResource>(toObjectRef(object), change);
+  ports.onStored(stored, resourceVersion);
+  return stored;
+}
+
+/** Returns undefined while the agent is still working on the resource. */
+function readOutcomeFromReport(
+  { waitsFor }: AccountsReport,
+  object: AccountResource,
+  { login, state }: Pick<ResourceResult, "login" | "state">,
+): AccountReconcileOutcome | undefined {
+  if (login && "reason" in login && shouldExistInMysql(object))
+    return buildPendingOutcome(object, login.reason, login.message);
+  if (state) return buildOutcomeFromAgentState(object, state);
+  return waitsFor === undefined
+    ? undefined
+    : buildPendingOutcome(
+        object,
+        "ClusterUnavailable",
+        `The primary cannot apply this change yet: ${waitsFor}.${formatRetainPolicyHint(object)}`,
+      );
+}
+
+/** Indexes the report by resource key. A linear search would take seconds for thousands of resources. */
+const indexStates = ({ users, databases }: AccountsReport): ReadonlyMap<string, DeclaredObjectState> =>
+  new Map([
+    ...users.map((state) => [`${MYSQLUSER_KIND} ${state.owner}`, state] as const),
+    ...databases.map((state) => [`${MYSQLDATABASE_KIND} ${state.owner}`, state] as const),
+  ]);
+
+interface ResourceResult {
+  readonly outcome: AccountReconcileOutcome;
+  readonly now: Date;
+  readonly login?: UserSecretsResult | undefined;
+  readonly state?: DeclaredObjectState | undefined;
+}
+
+/** Updates the status, or removes the finalizer of a deleted resource that has been dropped. */
+async function applyResult(
+  ports: AccountReconcileDependencies,
+  object: AccountResource,
+  result: ResourceResult,
+): Promise<void> {
+  const { state, login } = result;
+  if (isUserResource(object) && hasPasswords(state) && login && "record" in login)
+    ports.onHashesApplied(object, login.record.hashes);
+  const { corrected } = state ?? {};
+  if (corrected && ports.isNewCorrection(object, corrected.at))
+    await emitEvent(
+      ports,
+      object,
+      "Reverted",
+      `Reverted a manual change in MySQL to match the spec: ${corrected.what}.`,
+    );
+  const isGone = object.metadata.deletionTimestamp !== undefined && state?.state === "absent";
+  await (isGone ? finishDeletion(ports, object, state.why) : updateStatus(ports, object, result));
+}
+
+const hasPasswords = (state: DeclaredObjectState | undefined): boolean =>
+  state?.state === "applied" || state?.hasPasswords === true;
+
+const warnAccountNotDropped = (ports: AccountReconcileDependencies, user: UserResource): Promise<void> => {
+  const { cluster } = user.spec;
+  const message = `Account ${getAccountName(user)} remains on the retained volumes of cluster ${cluster}. Its deletion cannot be recorded because Secret ${resourceNames.systemSecret(cluster)} is not managed by Porpoise. Drop the account manually after recreating the cluster.`;
+  return emitEvent(ports, user, "Refused", message);
+};
+
+async function finishDeletion(
+  ports: AccountReconcileDependencies,
+  object: AccountResource,
+  why = "",
+): Promise<void> {
+  await releaseResource(ports, object);
+  const what = `${isUserResource(object) ? "Account" : "Database"} ${object.status?.name ?? object.metadata.name} no longer exists in MySQL.`;
+  await emitEvent(ports, object, "Dropped", `${what} ${why}`.trim());
+}
+
+const emitEvent = (
+  ports: AccountReconcileDependencies,
+  object: AccountResource,
+  reason: EventReason,
+  message: string,
+): Promise<void> =>
+  emitRecordEvent(
+    { kube: ports.kube, now: new Date(), ...(ports.log && { log: ports.log }) },
+    object,
+    reason,
+    message,
+  );
+
+async function updateStatus(
+  ports: AccountReconcileDependencies,
+  object: AccountResource,
+  { outcome, now, login }: ResourceResult,
+): Promise<void> {
+  const status = buildAccountResourceStatus(object, outcome, { now, ...(login && { prepared: login }) });
+  const patch = computeMergePatch(object.status, status);
+  if (!patch) return;
+  const { resourceVersion } = object.metadata;
+  const stored = await ports.kube
+    .patchStatus(toObjectRef(object), patch, resourceVersion)
+    .catch(ignoreStaleWrite);
+  if (stored) ports.onStored(stored as AccountResource, resourceVersion);
+}
+
+/**
+ * Ignores the error if the object was changed or deleted, because the watch will trigger another reconcile.
+ */
+function ignoreStaleWrite(error: unknown): undefined {
+  if (!(error instanceof KubeError) || ![404, 409].includes(error.status)) throw error;
+  return undefined;
+}
+
+async function releaseResource(
+  { kube }: AccountReconcileDependencies,
+  object: AccountResource,
+): Promise<void> {
+  if (isUserResource(object) && isRetainedOnDeletion(object))
+    for (const secret of [getConnectionSecretName(object), getClientCertificateSecretName(object)])
+      await orphanUserSecret(kube, object, secret).catch(ignoreStaleWrite);
+  await removeRecordFinalizer(kube, object).catch(ignoreStaleWrite);
+}

@@ -1,0 +1,161 @@
+/**
+ * Passes each cluster's leader and account settings from the cluster reconcile to the account controller.
+ * Accounts and databases have their own queue (accountController.ts), so that hundreds of them cannot delay
+ * the handling of a failover, and a slow cluster reconcile cannot delay them.
+ */
+import type { AccountsReport } from "../../../api/wire/accountsReport";
+import { usesExternalCertificate } from "../../../api/plan/effectiveOptions";
+import type { PasswordPolicy, DesiredLogin } from "../../../api/wire/users";
+import { resourceNames } from "../../../api/kinds/names";
+import { getServiceMysqlPort } from "../../../api/plan/services";
+import { ACCOUNT_PERMISSIONS } from "./resources";
+import { buildPasswordPolicy } from "./policy";
+import { proxyNeedsPasswords } from "./proxyAccounts";
+import { rotateBuiltInPasswords } from "./builtInPasswords";
+import { RecreatedSecretTracker } from "./recreatedSecrets";
+import { readPendingAccountDrops, type PendingAccountDrop } from "./pendingDrops";
+import {
+  getAgentAddress,
+  type AgentAddress,
+  type AgentTlsCredentials,
+} from "../../../lib/agentClient/client";
+import { readApplicationHost } from "../../core/cluster/applicationHost";
+import { getClientCaBundle } from "../../core/cluster/clientCaBundle";
+import { getLeadershipKey } from "../../core/cluster/members/leadership";
+import type { Reconciler } from "../../core/run/reconciler";
+import type { ReconcileContext } from "../../core/run/context";
+
+export interface LeaderAgentAccess {
+  /** The instance name. */
+  readonly name: string;
+  /** Changes with each election, which triggers an account reconcile. */
+  readonly leadership: string;
+  readonly address: AgentAddress;
+  readonly credentials: AgentTlsCredentials;
+  readonly clusterId: string;
+}
+
+export interface ClusterAccountContext {
+  /** Unset while no member accepts writes. */
+  readonly leader?: LeaderAgentAccess;
+  /** The agents of all members that run mysqld. */
+  readonly members?: readonly AgentAddress[];
+  /** The PEM CA bundle with which clients verify mysqld. */
+  readonly authority: string;
+  /** The host that applications connect to. */
+  readonly host: string;
+  readonly port: number;
+  /** The policy for user-chosen passwords. */
+  readonly policy?: PasswordPolicy;
+  /** The built-in accounts whose passwords are being rotated. */
+  readonly logins?: readonly DesiredLogin[];
+  /** Accounts to drop because their MySQLUser was deleted while the cluster did not exist. */
+  readonly withdrawn?: readonly PendingAccountDrop[];
+  /** Set if the proxies check passwords. It changes whenever the app or root Secret does. */
+  readonly proxied?: string;
+  /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
+  readonly behindRouter?: true;
+}
+
+/** True if the cluster needs an account reconcile even without MySQLUsers or MySQLDatabases. */
+export const hasClusterAccountSettings = ({
+  policy,
+  logins,
+  withdrawn,
+  proxied,
+  behindRouter,
+}: Partial<ClusterAccountContext> = {}): boolean =>
+  (policy ?? logins ?? withdrawn ?? proxied ?? behindRouter) !== undefined;
+
+/** Holds each cluster's account context by "namespace/name". */
+export class ClusterAccountRegistry {
+  private readonly contexts = new Map<string, ClusterAccountContext>();
+
+  /** @param onChange called when a cluster is first seen, or its leader or settings change */
+  constructor(private readonly onChange: (cluster: string) => void = () => undefined) {}
+
+  update(cluster: string, access: ClusterAccountContext): void {
+    const before = this.contexts.get(cluster);
+    this.contexts.set(cluster, access);
+    if (fingerprintContext(before) !== fingerprintContext(access)) this.onChange(cluster);
+  }
+
+  readonly secrets = new RecreatedSecretTracker();
+  /** The hashes of the built-in accounts that the primary last confirmed, by cluster. */
+  readonly inMysql = new Map<string, ReadonlySet<string>>();
+  /** True if every proxy that checks passwords knows the password with this hash. */
+  isShown: (cluster: string, hash: string) => boolean = () => true;
+
+  /** Records which passwords of the built-in accounts the primary has applied. */
+  recordAppliedLogins(cluster: string, { users }: AccountsReport): void {
+    const known = (this.contexts.get(cluster)?.logins ?? []).filter(({ owner }) =>
+      users.some((state) => state.owner === owner && state.hasPasswords === true),
+    );
+    this.inMysql.set(cluster, new Set(known.flatMap(({ hashes }) => hashes)));
+  }
+
+  get(cluster: string): ClusterAccountContext | undefined {
+    return this.contexts.get(cluster);
+  }
+}
+
+/** Serialises the fields whose change requires an immediate reconcile. */
+function fingerprintContext(access: ClusterAccountContext | undefined): string {
+  const { leader, members, authority, host, port, policy, logins, withdrawn, proxied, behindRouter } =
+    access ?? {};
+  const agents = [leader?.address.ip, leader?.leadership, members];
+  return JSON.stringify([...agents, authority, host, port, policy, logins, withdrawn, proxied, behindRouter]);
+}
+
+export const createAccountAccessReconciler = (registry: ClusterAccountRegistry): Reconciler => ({
+  name: "declared",
+  rights: ACCOUNT_PERMISSIONS,
+  reconcile: async (context) => {
+    const key = `${context.namespace}/${context.name}`;
+    const isInMysql = (hash: string): boolean =>
+      registry.inMysql.get(key)?.has(hash) === true && registry.isShown(key, hash);
+    const logins = await rotateBuiltInPasswords(context, isInMysql, registry.secrets);
+    // A removed policy is sent as an empty one, so that its settings are cleared from the accounts.
+    const policy = buildPasswordPolicy(context.cluster.spec.passwords) ?? (registry.get(key)?.policy && {});
+    const withdrawn = readPendingAccountDrops(context.secrets.get(resourceNames.systemSecret(context.name)));
+    registry.update(key, {
+      ...buildAccountContext(
+        context,
+        context.observed.applicationHost ?? (await readApplicationHost(context)),
+      ),
+      ...(withdrawn.length > 0 && { withdrawn }),
+      ...(policy && { policy }),
+      ...(logins.length > 0 && { logins }),
+      ...(proxyNeedsPasswords(context.cluster) && { proxied: joinLoginSecretVersions(context) }),
+      ...(context.cluster.spec.proxy?.type === "router" &&
+        usesExternalCertificate(context.cluster.spec) && { behindRouter: true }),
+    });
+    return {};
+  },
+});
+
+const joinLoginSecretVersions = ({ secrets, name }: ReconcileContext): string =>
+  [resourceNames.appSecret(name), resourceNames.rootSecret(name)]
+    .map((one) => secrets.get(one)?.metadata.resourceVersion ?? "")
+    .join(" ");
+
+function buildAccountContext(context: ReconcileContext, host: string): ClusterAccountContext {
+  const { observed, clusterId, secrets, name } = context;
+  const { writer } = context.members;
+  const { credentials, instances = [] } = observed;
+  const authority = getClientCaBundle(secrets, name) || (credentials?.authority ?? "");
+  const instance = instances.find(({ member }) => member !== undefined && member === writer);
+  const address = instance && getAgentAddress(context, instance);
+  const port = getServiceMysqlPort(context.cluster.spec.services.primary);
+  if (!credentials || !writer || !address) return { authority, host, port };
+  const members = instances.flatMap((one) =>
+    one.member === undefined || one.kind === "witness" ? [] : (getAgentAddress(context, one) ?? []),
+  );
+  return {
+    authority,
+    host,
+    port,
+    members,
+    leader: { name: writer.name, leadership: getLeadershipKey(writer), address, credentials, clusterId },
+  };
+}

@@ -1,0 +1,67 @@
+/** Caches MySQLUsers and MySQLDatabases from watches and resyncs, indexed by cluster. */
+import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
+import { getRecordClusterKey } from "../../core/records/openRecords";
+import { isUserResource, getAccountResourceKey, type AccountResource } from "./resources";
+import { isShortenedUserLabel, getUserLabelValue } from "./userLabel";
+
+export class AccountResourceCache {
+  private readonly objects = new Map<string, AccountResource>();
+  private readonly byCluster = new Map<string, Set<string>>();
+  /**
+   * The resource version that the controller last overwrote, by object. A lagging watch may deliver it again.
+   */
+  private readonly supersededVersions = new Map<string, string>();
+
+  /** Stores an object that the controller has just written. */
+  recordWrite(object: AccountResource, supersededVersion: string | undefined): void {
+    if (supersededVersion !== undefined)
+      this.supersededVersions.set(getAccountResourceKey(object), supersededVersion);
+    this.upsert(object);
+  }
+
+  upsert(object: AccountResource): void {
+    const key = getAccountResourceKey(object);
+    const { resourceVersion } = object.metadata;
+    if (resourceVersion !== undefined && this.supersededVersions.get(key) === resourceVersion) return;
+    this.objects.set(key, object);
+    const cluster = getRecordClusterKey(object);
+    this.byCluster.set(cluster, (this.byCluster.get(cluster) ?? new Set()).add(key));
+  }
+
+  remove(object: Pick<AccountResource, "kind" | "metadata">): void {
+    const key = getAccountResourceKey(object);
+    const known = this.objects.get(key);
+    if (!known) return;
+    this.objects.delete(key);
+    this.supersededVersions.delete(key);
+    const cluster = getRecordClusterKey(known);
+    const own = this.byCluster.get(cluster);
+    own?.delete(key);
+    if (own?.size === 0) this.byCluster.delete(cluster);
+  }
+
+  /** Replaces all cached objects of one kind. */
+  replace(kind: AccountResource["kind"], objects: readonly AccountResource[]): void {
+    const presentKeys = new Set(objects.map(getAccountResourceKey));
+    for (const [key, object] of this.objects)
+      if (object.kind === kind && !presentKeys.has(key)) this.remove(object);
+    objects.forEach((object) => this.upsert(object));
+  }
+
+  listForCluster(cluster: string): readonly AccountResource[] {
+    return [...(this.byCluster.get(cluster) ?? [])].flatMap((key) => this.objects.get(key) ?? []);
+  }
+
+  /** Finds the MySQLUser that a Secret's user label refers to. */
+  findUser(namespace: string, label: string): AccountResource | undefined {
+    if (!isShortenedUserLabel(label)) return this.objects.get(`${MYSQLUSER_KIND} ${namespace}/${label}`);
+    return [...this.objects.values()].find(
+      (one) =>
+        isUserResource(one) && one.metadata.namespace === namespace && getUserLabelValue(one) === label,
+    );
+  }
+
+  get clusters(): readonly string[] {
+    return [...this.byCluster.keys()];
+  }
+}

@@ -1,0 +1,59 @@
+/** Types and helpers for MySQLUsers and MySQLDatabases, which together are called account resources. */
+import { MYSQLDATABASE_KIND, type MySQLDatabase } from "../../../api/kinds/mysqldatabase";
+import { MYSQLUSER_KIND, type MySQLUser } from "../../../api/kinds/mysqluser";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
+import type { ValidationProblem } from "../../../api/kinds/problem";
+import { MANAGED_RESOURCE_VERBS, type RbacPermission } from "../../../api/kinds/permissions";
+import type { KubeObject } from "../../../lib/kube/objects";
+
+export type UserResource = MySQLUser & KubeObject;
+export type DatabaseResource = MySQLDatabase & KubeObject;
+export type AccountResource = UserResource | DatabaseResource;
+
+export const ACCOUNT_PERMISSIONS: readonly RbacPermission[] = [
+  {
+    apiVersion: API_VERSION,
+    kinds: [MYSQLUSER_KIND, MYSQLDATABASE_KIND],
+    verbs: ["list", "watch", "patch"],
+    why: "creates the declared accounts and databases, and removes the finalizers of deleted resources",
+  },
+  {
+    apiVersion: API_VERSION,
+    kinds: [MYSQLUSER_KIND, MYSQLDATABASE_KIND],
+    part: "status",
+    verbs: ["patch"],
+    why: "reports the status of accounts and databases",
+  },
+  {
+    apiVersion: "v1",
+    kinds: ["Secret"],
+    verbs: MANAGED_RESOURCE_VERBS,
+    why: "stores the password of each MySQLUser",
+  },
+];
+
+export const isUserResource = (object: AccountResource): object is UserResource =>
+  object.kind === MYSQLUSER_KIND;
+export const isDatabaseResource = (object: AccountResource): object is DatabaseResource =>
+  object.kind === MYSQLDATABASE_KIND;
+
+/**
+ * The webhooks' validation rules, which the controller runs again. `others` holds the earlier resources with
+ * the same name in MySQL.
+ */
+export interface AccountResourceValidators {
+  user(user: MySQLUser, cluster: MySQLCluster, others: readonly MySQLUser[]): readonly ValidationProblem[];
+  database(
+    database: MySQLDatabase,
+    cluster: MySQLCluster,
+    others: readonly MySQLDatabase[],
+  ): readonly ValidationProblem[];
+}
+
+/** Returns the owner, such as "retail/api", that is recorded in MySQL with the account or database. */
+export const formatAccountOwner = ({ metadata }: Pick<KubeObject, "metadata">): string =>
+  `${metadata.namespace ?? ""}/${metadata.name}`;
+
+export const getAccountResourceKey = (object: Pick<KubeObject, "kind" | "metadata">): string =>
+  `${object.kind} ${formatAccountOwner(object)}`;

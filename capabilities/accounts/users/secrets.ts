@@ -1,0 +1,287 @@
+/**
+ * Reconciles the Secrets of one MySQLUser. A password is read only from a Secret labelled for that MySQLUser,
+ * so permission to create MySQLUsers reveals nothing about other Secrets. The caller caches the result until
+ * a watch reports a change.
+ */
+import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
+import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
+import type { ConditionReason } from "../../../api/kinds/conditions";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { decodeSecretValue } from "../../core/cluster/secrets";
+import { createPasswordGenerator } from "../../core/cluster/password";
+import type { Secret } from "../../../lib/kube/objects";
+import { recordKubeEvents } from "../../../lib/kube/events";
+import {
+  reconcileClientCertificate,
+  type ClientCertificateContext as Certificates,
+} from "./clientCertificate";
+import { buildConnectionSecretValues, findDefaultDatabase, parseUriPassword } from "./connection";
+import type { UserResource } from "./resources";
+import {
+  isSecretManagedForUser,
+  readUserSecret,
+  writeUserSecret,
+  type SecretsClient,
+  type UserSecretTarget,
+} from "./managedSecrets";
+import type { AccountApiFailure } from "./apiFailure";
+import {
+  isPasswordInRecord,
+  parsePasswordRecord,
+  listActivePasswords,
+  mapHashesToPasswords,
+  advancePasswordRotation,
+  stagePasswordEdit,
+  type ObservedPasswordState,
+  type PasswordRecord,
+} from "./passwords";
+import { getUserLabelValue } from "./userLabel";
+
+export interface UserSecretsContext {
+  readonly kube: SecretsClient;
+  readonly now: Date;
+  /**
+   * True if the connection Secret has never been seen. It is then created without a read, which halves the
+   * requests.
+   */
+  readonly isNew: boolean;
+  readonly cluster: { readonly name: string; readonly namespace: string; readonly domain: string };
+  readonly authority: string;
+  readonly host: string;
+  readonly port: number;
+  readonly overlapMs: number;
+  readonly passwords: MySQLCluster["spec"]["passwords"];
+  /** The password hashes that the primary has confirmed. */
+  readonly inMysql: ReadonlySet<string>;
+  /** The record last seen in the connection Secret, if the controller remembers one. */
+  readonly former?: PasswordRecord;
+  readonly tls: Certificates["tls"];
+  /** Whether there is a Secret with a client certificate. */
+  readonly hasCertificate: boolean;
+}
+
+export interface PreparedUserLogin {
+  readonly secret: string;
+  readonly record: PasswordRecord;
+  /** The known passwords by hash. Empty if the account requires TLS. */
+  readonly passwords: Readonly<Record<string, string>>;
+  /** The plain-text passwords, for proxies that check them. */
+  readonly clear: readonly string[];
+  /** When the password or the certificate is next due for renewal, in Unix milliseconds. */
+  readonly dueMs?: number;
+  /** The client certificate's subject in MySQL's format. */
+  readonly subject?: string;
+  /** Set if the Secrets could not be updated. The account then keeps its previous passwords. */
+  readonly trouble?: AccountApiFailure;
+}
+
+export type UserSecretsResult =
+  | PreparedUserLogin
+  | { readonly reason: ConditionReason; readonly message: string; readonly trouble?: AccountApiFailure };
+
+export const getConnectionSecretName = ({ metadata }: Pick<MySQLUser, "metadata">): string =>
+  `${metadata.name}-mysql`;
+
+export const PASSWORD_HASHES_KEY = "password-hashes";
+export const NEXT_PASSWORD_KEY = "next-password";
+
+/** Creates or updates the connection Secret and the client certificate. */
+export async function reconcileUserSecrets(
+  context: UserSecretsContext,
+  user: UserResource,
+): Promise<UserSecretsResult> {
+  const { kube } = context;
+  const name = getConnectionSecretName(user);
+  const passwordRef = user.spec.password;
+  if (passwordRef?.secretName === name)
+    return buildSecretProblem(
+      `Secret ${name} is managed by Porpoise. Set spec.password.secretName to a different Secret.`,
+    );
+  const stored = context.isNew ? undefined : await readUserSecret(kube, user, name);
+  if (stored && !isSecretManagedForUser(stored, user))
+    return buildSecretProblem(
+      `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`,
+    );
+  const suppliedPassword = passwordRef && (await readSuppliedPassword(kube, user, passwordRef));
+  if (typeof suppliedPassword === "object") return suppliedPassword;
+  const minLength = findUnmetMinLength(context, {
+    password: suppliedPassword ?? decodeSecretValue(stored, "password"),
+    stored,
+  });
+  if (minLength !== undefined)
+    return buildSecretProblem(
+      `The password in Secret ${passwordRef?.secretName ?? name} is too short. Set one with at least ${minLength} characters, as the cluster's spec.passwords.policy.minLength requires.`,
+    );
+  return withCertificate(context, user, () =>
+    updateConnectionSecret(context, { user, name, stored }, suppliedPassword),
+  );
+}
+
+async function withCertificate(
+  context: UserSecretsContext,
+  user: UserResource,
+  prepareLogin: () => Promise<PreparedUserLogin>,
+): Promise<UserSecretsResult> {
+  const certificate = await reconcileClientCertificate({ ...context, isThere: context.hasCertificate }, user);
+  if (typeof certificate === "string") return buildSecretProblem(certificate);
+  const login = await prepareLogin();
+  if (!certificate) return login;
+  const { subject, renewMs } = certificate;
+  return { ...login, subject, dueMs: Math.min(login.dueMs ?? Infinity, renewMs) };
+}
+
+async function updateConnectionSecret(
+  context: UserSecretsContext,
+  target: UserSecretTarget,
+  suppliedPassword?: string,
+): Promise<PreparedUserLogin> {
+  const { kube, now, cluster, authority, host, port, passwords } = context;
+  const { user, name, stored } = target;
+  const makePassword = createPasswordGenerator(passwords);
+  const storedPassword = decodeSecretValue(stored, "password");
+  const found = stagePasswordEdit(
+    readPasswordState(context, stored, suppliedPassword ?? (storedPassword || makePassword())),
+    context,
+  );
+  const overlapMs = getEffectiveOverlapMs(context, user, found.record);
+  const dueMs = suppliedPassword === undefined ? getRotationDueMs(user, found.record, passwords) : undefined;
+  const { password, next, record } = advancePasswordRotation(found, {
+    now,
+    overlapMs,
+    makePassword,
+    isDue: dueMs !== undefined && now.getTime() >= dueMs,
+    isKnown: context.inMysql.has(found.record.hashes[1] ?? ""),
+  });
+  const login = { username: getAccountName(user), password, database: findDefaultDatabase(user.spec) };
+  const needsTls = requiresTls(user);
+  const values = buildConnectionSecretValues({ ...login, cluster, authority, host, port, needsTls });
+  const kept = {
+    [PASSWORD_HASHES_KEY]: JSON.stringify(record),
+    ...(next !== undefined && { [NEXT_PASSWORD_KEY]: next }),
+  };
+  await writeUserSecret(kube, target, { ...values, ...kept });
+  if (hadPasswordBefore(target, suppliedPassword) && !record.next && password !== storedPassword)
+    await emitPasswordChangeEvent(context, target, { record, overlapMs });
+  const known = needsTls ? {} : mapHashesToPasswords(record, [password, next, password.trim()]);
+  const clear = listActivePasswords(password, next);
+  return { secret: name, record, passwords: known, clear, ...(dueMs !== undefined && { dueMs }) };
+}
+
+const readPasswordState = (
+  context: UserSecretsContext,
+  stored: Secret | undefined,
+  wanted: string,
+): ObservedPasswordState => ({
+  wanted,
+  addressed: parseUriPassword(decodeSecretValue(stored, "uri")),
+  next: decodeSecretValue(stored, NEXT_PASSWORD_KEY) || undefined,
+  record: stored
+    ? parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY))
+    : recoverPreviousRecord(context),
+});
+
+/**
+ * Deleting a Secret must not lock out clients that have read it. A staged next password is discarded, because
+ * no client uses it yet.
+ */
+function recoverPreviousRecord({ former }: UserSecretsContext): PasswordRecord | undefined {
+  if (!former?.next) return former;
+  return { hashes: former.hashes.slice(0, 1), changedAt: former.changedAt };
+}
+
+/** False for the account's first password. */
+const hadPasswordBefore = (
+  { user, name, stored }: UserSecretTarget,
+  suppliedPassword: string | undefined,
+): boolean => stored !== undefined || (suppliedPassword === undefined && user.status?.secret === name);
+
+const requiresTls = ({ spec }: UserResource): boolean => (spec.require ?? "none") !== "none";
+
+async function emitPasswordChangeEvent(
+  { kube, now }: UserSecretsContext,
+  { user, name, stored }: UserSecretTarget,
+  { record, overlapMs }: { readonly record: PasswordRecord; readonly overlapMs: number },
+): Promise<void> {
+  const until = overlapMs === Infinity ? "the next change" : record.until;
+  const message = describePasswordChange(name, { until, wasDeleted: !stored });
+  await recordKubeEvents({ kube }, user, [{ reason: "PasswordsRotated", message }], now);
+}
+
+/** `until` is when the previous password stops working, or undefined if there is no overlap. */
+export function describePasswordChange(
+  secret: string,
+  { until, wasDeleted }: { readonly until: string | undefined; readonly wasDeleted: boolean },
+): string {
+  const change = wasDeleted
+    ? `Secret ${secret} was deleted and has been recreated with a new password.`
+    : `Secret ${secret} has a new password.`;
+  return until === undefined
+    ? `${change} The previous password no longer works.`
+    : `${change} The previous password works until ${until}.`;
+}
+
+/** Checks only new passwords, so that adding a policy locks nobody out. */
+function findUnmetMinLength(
+  { passwords }: UserSecretsContext,
+  { password, stored }: { readonly password: string; readonly stored: Secret | undefined },
+): number | undefined {
+  const minLength = passwords?.policy?.minLength ?? 0;
+  const count = [...password].length;
+  if (
+    count === 0 ||
+    count >= minLength ||
+    isPasswordInRecord(parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY)), password)
+  )
+    return undefined;
+  return minLength;
+}
+
+/**
+ * Pods may have the previous password mounted for this long, and another rotation would remove it from MySQL.
+ */
+const SECRET_PROPAGATION_MS = 120_000;
+
+/** Returns how long the previous password works. A rotation request can extend that until the next change. */
+function getEffectiveOverlapMs(
+  { overlapMs }: UserSecretsContext,
+  { metadata: { annotations = {} } }: UserResource,
+  { changedAt }: PasswordRecord,
+): number {
+  const isRequested = Date.parse(annotations[ANNOTATION.rotate] ?? "") > Date.parse(changedAt);
+  return isRequested && annotations[ANNOTATION.discard] === "manual" ? Infinity : overlapMs;
+}
+
+/** Returns when the password is due for rotation, in Unix milliseconds, or undefined if it never is. */
+function getRotationDueMs(
+  { spec, metadata }: UserResource,
+  { changedAt, until }: PasswordRecord,
+  passwords: UserSecretsContext["passwords"],
+): number | undefined {
+  const changedMs = Date.parse(changedAt);
+  const requestedMs = Date.parse(metadata.annotations?.[ANNOTATION.rotate] ?? "");
+  if (requestedMs > changedMs)
+    return until === undefined ? requestedMs : Math.max(requestedMs, changedMs + SECRET_PROPAGATION_MS);
+  const everyMs = computeMaxPasswordAgeMs(spec.rotate, passwords);
+  return everyMs === undefined ? undefined : changedMs + everyMs;
+}
+
+const buildSecretProblem = (message: string): UserSecretsResult => ({ reason: "SecretMissing", message });
+
+/** Returns the password or a problem. The message does not reveal whether an unlabelled Secret exists. */
+async function readSuppliedPassword(
+  kube: SecretsClient,
+  user: UserResource,
+  { secretName, key = "password" }: NonNullable<MySQLUser["spec"]["password"]>,
+): Promise<string | UserSecretsResult> {
+  const secret = await readUserSecret(kube, user, secretName);
+  const label = getUserLabelValue(user);
+  if (secret?.metadata.labels?.[LABEL.user] !== label)
+    return buildSecretProblem(
+      `Waiting for Secret ${secretName} with the label ${LABEL.user}=${label}. Create the Secret, or add the label to allow this MySQLUser to read it.`,
+    );
+  return (
+    decodeSecretValue(secret, key) ||
+    buildSecretProblem(`Key "${key}" of Secret ${secretName} is missing or empty. Store the password there.`)
+  );
+}

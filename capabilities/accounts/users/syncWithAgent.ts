@@ -1,0 +1,137 @@
+/** Sends the desired accounts and databases to the leader's agent, unless it already has that revision. */
+import type { AccountsReport } from "../../../api/wire/accountsReport";
+import type { DesiredUser } from "../../../api/wire/users";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { getAccountName } from "../../../api/kinds/mysqluser";
+import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";
+import type { ControllerLogger } from "../../../lib/kube/log";
+import type { LeaderAgentAccess, ClusterAccountContext } from "./reconciler";
+import {
+  buildAccountsDocument,
+  shouldExistInMysql,
+  buildDesiredDatabase,
+  buildDesiredUser,
+} from "./desiredAccounts";
+import {
+  isDatabaseResource,
+  isUserResource,
+  getAccountResourceKey,
+  type AccountResource,
+  type UserResource,
+} from "./resources";
+import { buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
+import type { PreparedUserLogin, UserSecretsResult } from "./secrets";
+import { buildAccountDropRequests } from "./pendingDrops";
+
+export interface AccountSyncDependencies {
+  readonly agents: Pick<AgentClient, "accounts" | "putAccounts">;
+  readonly log?: ControllerLogger;
+}
+
+export type AccountSyncResult =
+  | { readonly report: AccountsReport }
+  /** `isBrief` is set if the request failed for a probably transient reason, such as a failover. */
+  | { readonly waits: (object: AccountResource) => AccountReconcileOutcome; readonly isBrief?: true };
+
+export interface AccountSyncRequest {
+  /** The resources to create, update or drop in MySQL. */
+  readonly open: readonly AccountResource[];
+  /** All of the cluster's MySQLUsers and MySQLDatabases. */
+  readonly objects: readonly AccountResource[];
+  readonly prepared: ReadonlyMap<string, UserSecretsResult>;
+  readonly place: ClusterAccountContext | undefined;
+  readonly isPaused: boolean;
+}
+
+export async function syncAccountsWithAgent(
+  ports: AccountSyncDependencies,
+  request: AccountSyncRequest,
+): Promise<AccountSyncResult> {
+  const { open, place: access, isPaused } = request;
+  const name = open[0]?.spec.cluster ?? "";
+  const { leader } = access ?? {};
+  if (!access || !leader)
+    return buildWaitResult(isPaused ? `cluster ${name} to be unpaused` : `cluster ${name} to have a primary`);
+  const { policy, logins, behindRouter, withdrawn = [] } = access;
+  const users = [...buildDesiredUsers(request), ...buildAccountDropRequests(withdrawn, request.objects)];
+  const databases = open.filter(isDatabaseResource).map(buildDesiredDatabase);
+  return sendDocument(ports, leader, {
+    users,
+    databases,
+    ...(policy && { policy }),
+    ...(logins && { logins }),
+    ...(behindRouter && { behindRouter }),
+  });
+}
+
+/**
+ * Sends only the accounts to drop, so that they do not wait for the Secrets of other users. The agent leaves
+ * accounts that the document omits unchanged.
+ */
+export async function sendAccountRemovals(
+  ports: AccountSyncDependencies,
+  request: AccountSyncRequest,
+): Promise<void> {
+  const leader = request.place?.leader;
+  const users = buildDesiredUsers(request).filter(({ present }) => !present);
+  if (leader && users.length > 0) await sendDocument(ports, leader, { users });
+}
+
+type DocumentContent = Parameters<typeof buildAccountsDocument>[1];
+
+async function sendDocument(
+  { agents, log }: AccountSyncDependencies,
+  leader: LeaderAgentAccess,
+  content: DocumentContent,
+): Promise<AccountSyncResult> {
+  const { name, address, credentials, clusterId } = leader;
+  const wanted = buildAccountsDocument(clusterId, content);
+  const count = (content.users ?? []).length + (content.databases ?? []).length;
+  try {
+    const current = await agents.accounts(address, credentials, count);
+    if (current.revision === wanted.revision) return { report: current };
+    return { report: await agents.putAccounts(address, credentials, wanted) };
+  } catch (error) {
+    if (error instanceof AgentTooOldError)
+      return buildWaitResult(
+        `the agent of ${name} to be updated to a release that supports account management`,
+      );
+    log?.warn(
+      { agent: name, error: getErrorMessage(error) },
+      "failed to send the declared accounts and databases to the agent",
+    );
+    const what = `the agent of ${name} to accept the change: ${getErrorMessage(error)}`;
+    return { ...buildWaitResult(what), isBrief: true };
+  }
+}
+
+function buildDesiredUsers({ open, objects, prepared }: AccountSyncRequest): readonly DesiredUser[] {
+  const staying = new Set(objects.filter(isUserResource).filter(shouldExistInMysql).map(getAccountName));
+  return open.filter(isUserResource).flatMap((user) => {
+    const login = prepared.get(getAccountResourceKey(user));
+    const ready = login && "record" in login && hasRequiredSubject(user, login) ? login : undefined;
+    const wanted = buildDesiredUser(user, ready?.record.hashes ?? [], ready?.subject);
+    if (wanted.present) return ready ? [wanted] : [];
+    // The agent knows only the owners in the document, so the account of an omitted owner would look unowned
+    // and could be adopted and dropped.
+    return [{ ...wanted, adopt: wanted.adopt && !staying.has(wanted.name) }];
+  });
+}
+
+/** Without its certificate's subject, the account would accept any client certificate. */
+const hasRequiredSubject = ({ spec }: UserResource, { subject }: PreparedUserLogin): boolean =>
+  spec.clientCertificate !== true || subject !== undefined;
+
+const buildWaitResult = (what: string): Extract<AccountSyncResult, { waits: unknown }> => ({
+  waits: (object) =>
+    buildPendingOutcome(
+      object,
+      "ClusterUnavailable",
+      `Waiting for ${what}.${formatRetainPolicyHint(object)}`,
+    ),
+});
+
+export const formatRetainPolicyHint = (object: AccountResource): string =>
+  object.metadata.deletionTimestamp === undefined
+    ? ""
+    : " To delete this resource immediately without changing MySQL, set spec.deletionPolicy: retain.";

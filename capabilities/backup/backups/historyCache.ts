@@ -1,0 +1,166 @@
+/**
+ * Caches each cluster's finished backups and what its schedules expect, so that an idle cluster is evaluated
+ * without API requests. The watch and every sweep update the cache.
+ *
+ * A cluster gets a new ID when it is recreated under the same name or its data is swapped. Backups with an
+ * earlier ID do not contain its current data.
+ */
+import { coversAllDatabases, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { getRecordClusterKey, type NamespacePredicate } from "../../core/records/openRecords";
+import { getRecordedBackupStore } from "../jobs/restoreSource";
+import type {
+  FinishedBackup,
+  UnsupportedSnapshotStorage,
+  BackupHistorySummary,
+} from "../../core/run/observedBackups";
+
+/** A schedule expects its cluster to have a successful backup that is newer than `sinceMs`. */
+export interface ScheduledBackupExpectation {
+  /** "namespace/name" */
+  readonly cluster: string;
+  /** The schedule's namespace. */
+  readonly namespace: string;
+  readonly sinceMs: number;
+}
+
+export class BackupHistoryCache {
+  /** Keyed by cluster, then by the MySQLBackup's "namespace/name". */
+  private readonly ended = new Map<string, Map<string, FinishedBackup>>();
+  /** Keyed by cluster. */
+  private expectations: ReadonlyMap<string, readonly ScheduledBackupExpectation[]> = new Map();
+  /** Each cluster's ID as of its latest reconcile. */
+  private readonly clusterIds = new Map<string, string>();
+  /**
+   * Snapshot limitations that this controller has discovered, by cluster. The cluster's status persists them.
+   */
+  private readonly withoutSnapshots = new Map<string, UnsupportedSnapshotStorage>();
+  /** True once a sweep has loaded every backup. */
+  isWhole = false;
+
+  recordSnapshotLimitation(cluster: string, found: UnsupportedSnapshotStorage): void {
+    this.withoutSnapshots.set(cluster, found);
+  }
+
+  getSnapshotLimitation(cluster: string): UnsupportedSnapshotStorage | undefined {
+    return this.withoutSnapshots.get(cluster);
+  }
+
+  update(backup: MySQLBackup): void {
+    const { metadata, status } = backup;
+    const key = `${metadata.namespace}/${metadata.name}`;
+    const cluster = getRecordClusterKey(backup);
+    const all = this.ended.get(cluster) ?? new Map<string, FinishedBackup>();
+    const endedMs = Date.parse(status?.endTime ?? "");
+    const isOver = status?.phase === "Succeeded" || status?.phase === "Failed";
+    const counts = metadata.deletionTimestamp === undefined && isOver && coversAllDatabases(backup);
+    const store = getStoreName(backup);
+    if (!counts || Number.isNaN(endedMs)) all.delete(key);
+    else
+      all.set(key, {
+        key,
+        name: metadata.name,
+        endedMs,
+        store,
+        ...parseClusterId(status?.path),
+        ...getFailure(backup),
+      });
+    if (all.size === 0) this.ended.delete(cluster);
+    else this.ended.set(cluster, all);
+  }
+
+  replaceAll(backups: readonly MySQLBackup[]): void {
+    this.ended.clear();
+    backups.forEach((backup) => this.update(backup));
+    this.isWhole = true;
+  }
+
+  /** Replaces the expectations of all schedules. */
+  setExpectations(all: readonly ScheduledBackupExpectation[]): void {
+    const byCluster = new Map<string, ScheduledBackupExpectation[]>();
+    for (const one of all) {
+      const own = byCluster.get(one.cluster);
+      if (own) own.push(one);
+      else byCluster.set(one.cluster, [one]);
+    }
+    this.expectations = byCluster;
+  }
+
+  /** Records the cluster's current ID. From then on, only backups with that ID count. */
+  setClusterId(cluster: string, clusterId: string): void {
+    this.clusterIds.set(cluster, clusterId);
+  }
+
+  /**
+   * Counts only backups from namespaces that the cluster allows, because a MySQLBackup can name any cluster.
+   * `stores` are the names of the cluster's stores, the default first.
+   */
+  summarise(
+    cluster: string,
+    isAdmitted: NamespacePredicate,
+    stores: readonly string[] = [],
+  ): BackupHistorySummary {
+    const present = this.clusterIds.get(cluster);
+    const all = [...(this.ended.get(cluster)?.values() ?? [])].filter(({ key }) =>
+      isAdmitted(key.split("/")[0] ?? ""),
+    );
+    const isOwn = ({ clusterId }: FinishedBackup): boolean =>
+      present === undefined || clusterId === undefined || clusterId === present;
+    const own = all.filter(isOwn);
+    const newest = (found: readonly FinishedBackup[]): FinishedBackup | undefined =>
+      found.reduce<FinishedBackup | undefined>((a, b) => (a && a.endedMs >= b.endedMs ? a : b), undefined);
+    const good = newest(own.filter(({ failure }) => failure === undefined));
+    const failed = newest(unresolvedFailures(own, stores));
+    const former = good ? undefined : newest(all.filter((one) => one.failure === undefined && !isOwn(one)));
+    const expected = (this.expectations.get(cluster) ?? [])
+      .filter(({ namespace }) => isAdmitted(namespace))
+      .map(({ sinceMs }) => sinceMs);
+    return {
+      ...(good && { good }),
+      ...(failed && { failed }),
+      ...(former && { former }),
+      ...(expected.length > 0 && { expectedSinceMs: Math.max(...expected) }),
+    };
+  }
+
+  /**
+   * Returns when each cluster's last successful backup finished, in Unix seconds, or 0 if one is expected but
+   * none exists.
+   */
+  listLastSuccessTimes(): readonly { readonly cluster: string; readonly endedSeconds: number }[] {
+    return [...new Set([...this.ended.keys(), ...this.expectations.keys()])].map((cluster) => {
+      const { good } = this.summarise(cluster, (namespace) => namespace === cluster.split("/")[0]);
+      return { cluster, endedSeconds: Math.floor((good?.endedMs ?? 0) / 1_000) };
+    });
+  }
+}
+
+const getStoreName = (backup: MySQLBackup): string | undefined =>
+  backup.status?.store ? getRecordedBackupStore(backup).name : backup.spec.store;
+
+/** No backup can succeed in a store that the cluster does not have, so any later success resolves its failure. */
+function unresolvedFailures(
+  ended: readonly FinishedBackup[],
+  stores: readonly string[],
+): readonly FinishedBackup[] {
+  const all = ended.map((backup) => ({ ...backup, store: backup.store ?? stores[0] }));
+  const good = all.filter(({ failure }) => failure === undefined);
+  return all.filter(
+    ({ failure, store, endedMs }) =>
+      failure !== undefined &&
+      !good.some(
+        (later) => later.endedMs >= endedMs && (later.store === store || !stores.includes(store ?? "")),
+      ),
+  );
+}
+
+/** A backup's path starts with the cluster ID (see api/wire/backups.ts). */
+function parseClusterId(path: string | undefined): Pick<FinishedBackup, "clusterId"> {
+  const [clusterId] = path?.split("/") ?? [];
+  return clusterId === undefined ? {} : { clusterId };
+}
+
+function getFailure({ status }: MySQLBackup): { readonly failure?: string } {
+  if (status?.phase !== "Failed") return {};
+  const failed = status.conditions?.find(({ type }) => type === "Failed");
+  return { failure: failed?.message ?? "No error was recorded." };
+}

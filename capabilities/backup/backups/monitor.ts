@@ -1,0 +1,235 @@
+/**
+ * Monitors a backup's Job until it finishes, and cleans up afterwards. The backup fails as soon as the Job's
+ * pod or the source pod is gone, and the next backup chooses its source again.
+ */
+import type { StoreJobConfig } from "../../../api/wire/backups";
+import { buildClusterLabels } from "../../../api/kinds/labels";
+import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { getClusterNamespace } from "../../../api/kinds/object";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import type { ControllerSettings } from "../../core/cluster/settings";
+import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
+import { getBackupDeadlineMs, getBackupJobRef, getBackupJobOwner } from "./start";
+import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type Job, type BackupJobInput } from "../jobs/jobs";
+import type { BackupHistoryCache } from "./historyCache";
+import { decideBackupJobAction } from "./jobOutcome";
+import type { CurrentClusterIdentity } from "./dataSwap";
+import type { BackupRecordStore } from "./kind";
+import {
+  ensureJobDependencies,
+  ensureJob,
+  grantProgressReporting,
+  StoreSecretCopyError,
+  readJob,
+  removeJob,
+} from "../jobs/launch";
+import { hasBlockerMessageChanged } from "../jobs/podBlockers";
+import { observeJob, type JobObservation } from "../jobs/observe";
+import { buildStoreConfig, resolveBackupStore } from "../jobs/stores";
+import type { SuccessfulJobResult } from "../jobs/progress";
+import {
+  buildFailedBackupStatus,
+  buildRunningBackupStatus,
+  buildSucceededBackupStatus,
+  buildBackupRetryStatus,
+  buildWaitingBackupStatus,
+  type BackupFailureReason,
+} from "./status";
+import { getRecordedBackupStore } from "../jobs/restoreSource";
+import { deleteBackupSnapshot } from "./snapshot";
+import { getErrorMessage } from "../../../lib/errorMessage";
+
+export interface BackupMonitorContext {
+  readonly store: BackupRecordStore;
+  readonly book: BackupHistoryCache;
+  readonly cluster: DefaultedCluster;
+  readonly settings: ControllerSettings;
+  /** Absent while the cluster is not being reconciled. The source is then not checked. */
+  readonly instances?: readonly ObservedInstance[];
+  /** Absent whenever `instances` is. */
+  readonly present?: CurrentClusterIdentity;
+}
+
+/** `waitsFor` is set when something blocks the Job's pod from starting. */
+export type BackupProgress =
+  | { readonly is: "under way"; readonly waitsFor?: string }
+  | { readonly is: "unbegun" | "ended" };
+
+/** Checks a started backup once and acts on its state. */
+export async function monitorBackup(
+  context: BackupMonitorContext,
+  backup: MySQLBackup,
+): Promise<BackupProgress> {
+  const { store, cluster, instances, present } = context;
+  const { kube, now } = store;
+  const { namespace, name: clusterName } = cluster.metadata;
+  const at = { ...getBackupJobRef(backup, namespace), labels: buildClusterLabels(clusterName, "backup") };
+  const job = await readJob(kube, at);
+  if (!job && backup.status?.phase === "Pending") {
+    const isOver = backup.status.snapshot !== undefined && isOverdue(backup, cluster, now);
+    return isOver
+      ? abandonAttempt(
+          context,
+          backup,
+          "TimedOut",
+          `The backup exceeded its deadline. Last status: ${getStatusMessage(backup.status)}`,
+        )
+      : NOT_STARTED;
+  }
+  if (!job)
+    return abandonAttempt(context, backup, "Error", `Backup Job ${at.name} was deleted before it finished.`);
+  const { seen, pods } = await observeJob<SuccessfulJobResult>(kube, job, { at, now });
+  const isLate = isOverdue(backup, cluster, now);
+  const known = { ...(instances && { instances }), ...(present && { present }) };
+  const action = decideBackupJobAction({ backup, cluster, job, seen, isLate, ...known });
+  switch (action.do) {
+    case "succeed":
+      return finishBackup(context, backup, buildSucceededBackupStatus(backup, action.result, now));
+    case "give up":
+      return abandonAttempt(context, backup, action.why, action.message);
+    case "begin anew":
+      await removeJob(kube, at);
+      return { is: "unbegun" };
+    case "go on":
+      return recordProgress(context, { backup, job, seen, pods });
+  }
+}
+
+const NOT_STARTED = { is: "unbegun" } as const;
+
+const isOverdue = (backup: MySQLBackup, cluster: DefaultedCluster, now: Date): boolean =>
+  now.getTime() - Date.parse(backup.status?.startTime ?? "") >= getBackupDeadlineMs(backup, cluster);
+
+interface ObservedBackupJob extends JobObservation<SuccessfulJobResult> {
+  readonly backup: MySQLBackup;
+  readonly job: Job;
+}
+
+async function recordProgress(
+  { store, cluster }: BackupMonitorContext,
+  { backup, job, seen, pods }: ObservedBackupJob,
+): Promise<BackupProgress> {
+  const { kube, now } = store;
+  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), cluster.metadata.namespace);
+  const input = {
+    ...getBackupJobRef(backup, cluster.metadata.namespace),
+    store: "waitsFor" in place ? { place: {} } : place,
+  };
+  const progress = seen.is === "running" ? seen.progress : undefined;
+  if (!progress) await grantProgressReporting(kube, job, { input, pods });
+  if (seen.is !== "waiting") {
+    await writeRecordStatus(store, backup, buildRunningBackupStatus(backup, progress, now));
+    return { is: "under way" };
+  }
+  await recordWait(store, backup, seen);
+  await ensureJobDependencies(kube, job, input).catch((error: unknown) => {
+    if (!(error instanceof StoreSecretCopyError)) throw error; // The missing Secret is reported through the pod's events.
+  });
+  return { is: "under way", ...(seen.isHindered && { waitsFor: seen.why }) };
+}
+
+/** Records the wait in the status, and emits an event when the blocker has changed. */
+async function recordWait(
+  store: BackupRecordStore,
+  backup: MySQLBackup,
+  { why, isHindered }: Extract<ObservedBackupJob["seen"], { is: "waiting" }>,
+): Promise<void> {
+  const status = buildWaitingBackupStatus(backup, why, store.now);
+  const message = getStatusMessage(status);
+  await writeRecordStatus(store, backup, status);
+  if (isHindered && hasBlockerMessageChanged(message, getStatusMessage(backup.status)))
+    await emitRecordEvent(store, backup, "Refused", message);
+}
+
+/** Deletes the Job first, so that an abandoned attempt cannot succeed, and then its partial data. */
+async function abandonAttempt(
+  context: BackupMonitorContext,
+  backup: MySQLBackup,
+  why: BackupFailureReason,
+  message: string,
+): Promise<BackupProgress> {
+  const { store, cluster } = context;
+  await removeJob(store.kube, getBackupJobRef(backup, cluster.metadata.namespace));
+  await deletePartialData(context, backup);
+  if (backup.status?.snapshot !== undefined)
+    await deleteBackupSnapshot(store.kube, backup, cluster.metadata.namespace);
+  const { retries = 0 } = cluster.spec.backup?.job ?? {};
+  if (why === "Error" && (backup.status?.failures ?? 0) < retries) {
+    const status = buildBackupRetryStatus(backup, message, store.now);
+    await writeRecordStatus(store, backup, status);
+    await emitRecordEvent(store, backup, "Failed", getStatusMessage(status));
+    return { is: "ended" };
+  }
+  return finishBackup(context, backup, buildFailedBackupStatus(backup, { why, message }, store.now));
+}
+
+/** Each attempt has its own partial data, so each needs its own cleanup Job. */
+const getAttemptSuffix = ({ status: { failures = 0 } = {} }: MySQLBackup): string =>
+  failures === 0 ? "" : String(failures + 1);
+
+/**
+ * Deletes uploaded parts, which are useless without a manifest. If the store is unreachable, they remain for
+ * a later cleanup.
+ */
+async function deletePartialData(
+  { store, cluster, settings }: BackupMonitorContext,
+  backup: MySQLBackup,
+): Promise<void> {
+  const { kube, log } = store;
+  const { namespace, name: clusterName } = cluster.metadata;
+  const path = backup.status?.path;
+  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), namespace);
+  if (path === undefined || "waitsFor" in place) return;
+  const config: StoreJobConfig = { store: buildStoreConfig(place.place), path };
+  const input: BackupJobInput = {
+    name: `${getBackupJobRef(backup, namespace).name}-rest${getAttemptSuffix(backup)}`,
+    namespace,
+    labels: buildClusterLabels(clusterName, "cleaning"),
+    owner: getBackupJobOwner(backup, cluster),
+    command: "delete",
+    config,
+    store: place,
+    deadlineSeconds: CLEANUP_JOB_DEADLINE_SECONDS,
+  };
+  await ensureJob(kube, buildStoreOnlyJob(input, settings), input).catch((error: unknown) =>
+    log?.warn(
+      { backup: backup.metadata.name, error: getErrorMessage(error) },
+      "failed to create the cleanup Job; the partial backup remains in the store",
+    ),
+  );
+}
+
+const getStatusMessage = ({ conditions = [] }: NonNullable<MySQLBackup["status"]> = {}): string =>
+  conditions.find(({ type }) => type === "Complete")?.message ?? "";
+
+async function finishBackup(
+  { store, book, cluster }: BackupMonitorContext,
+  backup: MySQLBackup,
+  status: NonNullable<MySQLBackup["status"]>,
+): Promise<BackupProgress> {
+  const written = await writeRecordStatus(store, backup, status);
+  book.update(written);
+  const isGood = status.phase === "Succeeded";
+  await emitRecordEvent(store, backup, isGood ? "Succeeded" : "Failed", getStatusMessage(status));
+  await removeJob(store.kube, getBackupJobRef(backup, cluster.metadata.namespace));
+  return { is: "ended" };
+}
+
+/** Fails a backup without cleaning up the store, for example because it never started. */
+export async function rejectBackup(
+  { store, book }: Pick<BackupMonitorContext, "store" | "book">,
+  backup: MySQLBackup,
+  why: BackupFailureReason,
+  message: string,
+): Promise<void> {
+  if (backup.status?.snapshot !== undefined)
+    await deleteBackupSnapshot(store.kube, backup, getClusterNamespace(backup));
+  const written = await writeRecordStatus(
+    store,
+    backup,
+    buildFailedBackupStatus(backup, { why, message }, store.now),
+  );
+  book.update(written);
+  await emitRecordEvent(store, backup, "Failed", message);
+}

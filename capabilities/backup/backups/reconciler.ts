@@ -1,0 +1,84 @@
+/** Backs up a cluster with a Job that reads from a member serving as few clients as possible. */
+import { OpenRecordIndex } from "../../core/records/openRecords";
+import { getRecordStore, readOpenRecords } from "../../core/records/store";
+import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { RbacPermission } from "../../../api/kinds/permissions";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../../core/run/reconciler";
+import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
+import { getBackupJobRef } from "./start";
+import { buildFinalBackupConditions, reconcileFinalBackup } from "./finalBackup";
+import { monitorBackup, rejectBackup } from "./monitor";
+import { BACKUP_RECORD_KIND, BACKUP_PERMISSIONS, type BackupReconcilerDependencies } from "./kind";
+import { removeJob } from "../jobs/launch";
+import { BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
+import { TAKE_SNAPSHOT_PERMISSIONS } from "../jobs/snapshots";
+import { isBackupInProgress } from "./status";
+import { buildRecoverableCondition } from "./recoverable";
+import { recordBackupWait, reconcileBackups } from "./reconcile";
+
+export const createOpenBackupIndex = (
+  isAdmitted?: (cluster: string, namespace: string) => boolean,
+): OpenRecordIndex<MySQLBackup> => new OpenRecordIndex(BACKUP_RECORD_KIND, isAdmitted);
+
+const READ_CLAIM_PERMISSION: RbacPermission = {
+  apiVersion: "v1",
+  kinds: ["PersistentVolumeClaim"],
+  verbs: ["get"],
+  why: "finds the CSI driver that snapshots an instance's volume",
+};
+
+/** How often progress is reported. Completion is seen immediately, through the pod watch. */
+const PROGRESS_INTERVAL_MS = 10_000;
+
+/** Runs after the members reconciler, because the members' statuses decide the backup source. */
+export const createBackupReconciler = (known: BackupReconcilerDependencies): Reconciler => ({
+  name: "backups",
+  rights: [
+    ...BACKUP_PERMISSIONS,
+    ...BACKUP_JOB_PERMISSIONS,
+    ...TAKE_SNAPSHOT_PERMISSIONS,
+    READ_CLAIM_PERMISSION,
+  ],
+  reconcile: (context) => reconcileBackups(context, known),
+  conditions: (facts) => [...buildRecoverableCondition(facts), ...buildFinalBackupConditions(facts)],
+  status: ({ observed, cluster, clusterId }) => {
+    const endedMs = observed.backups?.summary?.good?.endedMs;
+    // The stored time does not apply after a data swap.
+    const before = cluster.status?.clusterId === clusterId ? cluster.status?.backup?.last : undefined;
+    const last = endedMs === undefined ? before : formatRfc3339(new Date(endedMs));
+    const { noSnapshots } = observed.backups ?? {};
+    return { backup: { ...(last !== undefined && { last }), ...(noSnapshots && { noSnapshots }) } };
+  },
+  comeAgainMs: (_, { backups: found }) =>
+    found?.active === undefined && found?.final === undefined ? undefined : PROGRESS_INTERVAL_MS,
+  hold: async (held, ports) => {
+    if (held.cluster) await reconcileFinalBackup({ ...ports, now: held.now }, held.cluster);
+    return reconcileWhileHeld(known, held, ports);
+  },
+});
+
+/**
+ * While the cluster is not being reconciled, running backups are still monitored and queued ones report the
+ * wait.
+ */
+async function reconcileWhileHeld(
+  { open, book }: BackupReconcilerDependencies,
+  held: SuspendedCluster,
+  ports: SuspendedClusterDependencies,
+): Promise<number | undefined> {
+  const store = getRecordStore(ports, open, held);
+  if (!store) return undefined;
+  const { key, cluster, waitsFor } = held;
+  const { kube, settings } = ports;
+  const [namespace = "", name = ""] = key.split("/");
+  for (const backup of await readOpenRecords(store)) {
+    const isGone = waitsFor === undefined || (cluster === undefined && isBackupInProgress(backup));
+    if (isGone) await removeJob(kube, getBackupJobRef(backup, namespace));
+    if (isGone) await rejectBackup({ store, book }, backup, "ClusterMissing", `Cluster ${name} was deleted.`);
+    else if (cluster && isBackupInProgress(backup))
+      await monitorBackup({ store, book, cluster, settings }, backup);
+    else await recordBackupWait({ store, book, ...(cluster && { cluster }) }, backup, waitsFor);
+  }
+  return waitsFor === undefined ? undefined : REQUEUE_BLOCKED_MS;
+}

@@ -1,0 +1,66 @@
+/** A failed backup stays visible until a backup to the same store has succeeded. */
+import { beforeEach, expect, test } from "vitest";
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+
+let w: BackupTestHarness;
+beforeEach(async () => {
+  w = new BackupTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+});
+
+async function reason(): Promise<string | undefined> {
+  await w.sweep();
+  await w.run();
+  return w.condition("Recoverable").reason;
+}
+
+/** `store` is the one in the spec; `usedStore` is the one in the status of a backup that has started. */
+function finish(name: string, phase: "Succeeded" | "Failed", store?: string, usedStore?: string) {
+  w.createBackup(name, { store });
+  const status = {
+    phase,
+    endTime: new Date(w.nowMs).toISOString(),
+    store: SAMPLE_BACKUP_STORES.stores?.find((one) => one.name === usedStore),
+    conditions: [{ type: "Failed", message: "Access denied." }],
+  };
+  w.kube.put({ ...w.backup(name)!, status } as KubeObject);
+  return reason();
+}
+
+test.each([
+  ["the store that it names", "disk", undefined, "disk"],
+  ["the default store", undefined, undefined, "main"],
+  ["the store that was the default when it started", undefined, "disk", "disk"],
+])("a failed backup is resolved only by a success in %s", async (_, named, used, same) => {
+  const other = same === "main" ? "disk" : "main";
+  await finish("broken", "Failed", named, used);
+  expect(await finish("elsewhere", "Succeeded", other)).toBe("BackupFailed");
+  expect(w.condition("Recoverable").message).toMatch(
+    new RegExp(`^Backup broken failed: Access denied.* store ${same}`),
+  );
+  w.restartController();
+  expect(await reason()).toBe("BackupFailed");
+  expect(await finish("repaired", "Succeeded", same)).toBe(HEALTHY_REASON);
+});
+
+test("reports the older failure when only the newer one of two stores is resolved", async () => {
+  await finish("older", "Failed", "disk");
+  await finish("newer", "Failed", "main");
+  await finish("repaired", "Succeeded", "main");
+  expect(w.condition("Recoverable").message).toMatch(/^Backup older failed: /);
+});
+
+test.each([
+  [
+    "its store is removed",
+    () => w.applySpec({ backup: { stores: SAMPLE_BACKUP_STORES.stores?.slice(0, 1) } }),
+  ],
+  ["its MySQLBackup is deleted", () => w.kube.objects.delete("MySQLBackup retail/broken")],
+])("stops reporting a failure when %s", async (_, dismiss) => {
+  await finish("broken", "Failed", "disk");
+  expect(await finish("elsewhere", "Succeeded", "main")).toBe("BackupFailed");
+  dismiss();
+  expect(await reason()).toBe(HEALTHY_REASON);
+});

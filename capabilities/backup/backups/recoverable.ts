@@ -1,0 +1,78 @@
+/** Derives the Recoverable condition from the existence and age of a successful backup. Pure. */
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
+import {
+  falseCondition,
+  trueCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import type { FinishedBackup, BackupHistorySummary } from "../../core/run/observedBackups";
+import { ensureFullStop } from "../jobs/progress";
+
+const UNKNOWN: ConditionFinding = {
+  type: "Recoverable",
+  status: "Unknown",
+  reason: HEALTHY_REASON,
+  message: "The controller has not loaded this cluster's backups yet.",
+};
+
+/** Checks the age of the last successful backup, because a backup that never runs reports no failure. */
+export function buildRecoverableCondition({
+  cluster,
+  observed,
+}: ClusterStatusContext): readonly ConditionFinding[] {
+  const { metadata, spec, status } = cluster;
+  if ((spec.backup?.stores ?? []).length === 0)
+    return [
+      falseCondition(
+        "Recoverable",
+        "NoStore",
+        "No backup store is configured in spec.backup.stores, so the cluster cannot be backed up or restored.",
+      ),
+    ];
+  const { summary } = observed.backups ?? {};
+  // Keep the stored condition if the controller has just started or is not reconciling the cluster.
+  if (!summary) {
+    const before = status?.conditions?.find(({ type }) => type === "Recoverable");
+    return [{ ...(before ? (before as ConditionFinding) : UNKNOWN) }];
+  }
+  return [evaluateHistory(summary, metadata.name)];
+}
+
+function evaluateHistory(
+  { good: last, failed, former, expectedSinceMs = 0 }: BackupHistorySummary,
+  cluster: string,
+): ConditionFinding {
+  const known = last
+    ? `The last successful backup is ${describeBackup(last)}.`
+    : describeMissingBackup(cluster, former);
+  if (failed) {
+    const remedy =
+      last && last.endedMs >= failed.endedMs
+        ? ` That backup is in a different store. Create a backup in store ${failed.store}, or delete the failed MySQLBackups of that store.`
+        : "";
+    return falseCondition(
+      "Recoverable",
+      "BackupFailed",
+      `Backup ${failed.name} failed: ${ensureFullStop(failed.failure ?? "")} ${known}${remedy}`,
+    );
+  }
+  if (!last) return falseCondition("Recoverable", "BackupOverdue", known);
+  const since = formatRfc3339(new Date(expectedSinceMs));
+  if (last.endedMs < expectedSinceMs)
+    return falseCondition(
+      "Recoverable",
+      "BackupOverdue",
+      `${known} According to the schedule, a backup should have succeeded since ${since}.`,
+    );
+  return trueCondition("Recoverable", known);
+}
+
+const describeMissingBackup = (cluster: string, former: FinishedBackup | undefined): string =>
+  former === undefined
+    ? `${cluster} has no successful backup yet.`
+    : `${cluster} has no successful backup of its current data: backup ${describeBackup(former)} was taken before the data was replaced. Create a MySQLBackup.`;
+
+const describeBackup = ({ name, endedMs }: FinishedBackup): string =>
+  `${name} (${formatRfc3339(new Date(endedMs))})`;

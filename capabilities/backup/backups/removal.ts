@@ -1,0 +1,223 @@
+/**
+ * Finalises a deleted MySQLBackup. If its data must be deleted too, a small Job does that without the cluster
+ * or a mysqld. No Job can be created in a terminating namespace, so there the finalizer is removed
+ * immediately and the remaining data is logged.
+ */
+import { allowsNamespace } from "../../../api/kinds/allowedNamespaces";
+import type { StoreJobConfig } from "../../../api/wire/backups";
+import { CLEANUP_FINALIZER, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
+import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
+import { getClusterNamespace } from "../../../api/kinds/object";
+import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
+import type { ControllerSettings } from "../../core/cluster/settings";
+import { recordKubeEvents } from "../../../lib/kube/events";
+import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { computeMergePatch } from "../../../lib/kube/patch";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import type {
+  ObjectControllerDefinition,
+  ObjectControllerDependencies,
+} from "../../core/records/objectController";
+import { removeRecordFinalizer } from "../../core/records/store";
+import type { ReconcileResult } from "../../core/run/queue";
+import { ensureFullStop } from "../jobs/progress";
+import { getBackupJobRef } from "./start";
+import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type BackupJobInput } from "../jobs/jobs";
+import { BACKUP_RECORD_KIND } from "./kind";
+import {
+  ensureJob,
+  isNamespaceTerminatingError,
+  describeJobRejection,
+  readJob,
+  removeJob,
+} from "../jobs/launch";
+import { observeJob } from "../jobs/observe";
+import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
+import { isBackupFinished, buildBackupDeletionErrorStatus } from "./status";
+import { deleteBackupSnapshot } from "./snapshot";
+import { getRecordedBackupStore } from "../jobs/restoreSource";
+
+type Backup = MySQLBackup & KubeObject;
+const POLL_INTERVAL_MS = 3_000;
+const MIN_RETRY_DELAY_MS = 60_000;
+const MAX_RETRY_DELAY_MS = 6 * 3_600_000;
+
+export const defineBackupRemovalLoop = (
+  ports: ObjectControllerDependencies,
+  settings: ControllerSettings,
+): ObjectControllerDefinition<Backup> => ({
+  kind: MYSQLBACKUP_KIND,
+  trim: (object) => BACKUP_RECORD_KIND.trim(object) as KubeObject,
+  isDue: isAwaitingFinalizer,
+  run: async (backup, now) =>
+    isAwaitingFinalizer(backup) ? new BackupRemoval(ports, settings, now).run(backup) : undefined,
+});
+
+function isAwaitingFinalizer({ metadata }: Backup): boolean {
+  return metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(CLEANUP_FINALIZER);
+}
+
+/** Describes the Job that deletes the backup's data from the store. */
+export function buildBackupDeletionJobInput(
+  backup: Backup,
+  store: ResolvedBackupStore,
+  path: string,
+): Omit<BackupJobInput, "owner"> {
+  const namespace = getClusterNamespace(backup);
+  const config: StoreJobConfig = { store: buildStoreConfig(store.place), path };
+  return {
+    name: `${getBackupJobRef(backup, namespace).name}-data`,
+    namespace,
+    labels: { [LABEL.managedBy]: MANAGER_NAME, [LABEL.component]: "cleaning" },
+    command: "delete",
+    config,
+    store,
+    deadlineSeconds: CLEANUP_JOB_DEADLINE_SECONDS,
+  };
+}
+
+class BackupRemoval {
+  constructor(
+    private readonly ports: ObjectControllerDependencies,
+    private readonly settings: ControllerSettings,
+    private readonly now: Date,
+  ) {}
+
+  async run(backup: Backup): Promise<ReconcileResult | undefined> {
+    const { kube, log } = this.ports;
+    const { path, location = "" } = backup.status ?? {};
+    // An unfinished backup is cancelled, and its partial data is always deleted.
+    const isFinished = isBackupFinished(backup);
+    if (!isFinished) await removeJob(kube, getBackupJobRef(backup, getClusterNamespace(backup)));
+    await this.dropSnapshot(backup);
+    const shouldDeleteData =
+      !isFinished || (backup.spec.deletionPolicy === "delete" && backup.status?.phase === "Succeeded");
+    if (path === undefined || !shouldDeleteData) return this.release(backup);
+    try {
+      return await this.removeData(backup, path);
+    } catch (error) {
+      if (!isNamespaceTerminatingError(error)) throw error;
+      log?.warn(
+        { backup: backup.metadata.name, location },
+        "leaving the backup data in the store because the namespace is being deleted",
+      );
+      return this.release(backup);
+    }
+  }
+
+  private async dropSnapshot(backup: Backup): Promise<void> {
+    const isRetained = isBackupFinished(backup) && backup.spec.deletionPolicy !== "delete";
+    if (backup.status?.snapshot === undefined || isRetained) return;
+    await deleteBackupSnapshot(this.ports.kube, backup, getClusterNamespace(backup));
+  }
+
+  private async release(backup: Backup): Promise<undefined> {
+    await removeRecordFinalizer(this.ports.kube, backup);
+  }
+
+  private async removeData(backup: Backup, path: string): Promise<ReconcileResult | undefined> {
+    const { kube } = this.ports;
+    const { location = path, retryAt = "" } = backup.status ?? {};
+    const waitMs = Date.parse(retryAt) - this.now.getTime();
+    if (waitMs > 0) return { requeueAfterMs: waitMs };
+    const place = await this.findTrustedStore(backup);
+    if (!place) {
+      await this.emitEvent(
+        backup,
+        "Failed",
+        `The backup data at ${location} was not deleted because its store is no longer defined or accessible. Delete the data manually.`,
+      );
+      return this.release(backup);
+    }
+    const input = buildBackupDeletionJobInput(backup, place, path);
+    const job = await readJob(kube, input);
+    if (!job) return this.createJob(backup, input);
+    const { seen } = await observeJob<object>(kube, job, { at: input, now: this.now });
+    if (seen.is === "done") {
+      await this.emitEvent(backup, "Succeeded", `Deleted ${location}.`);
+      await removeJob(kube, input);
+      return this.release(backup);
+    }
+    if (seen.is === "failed") {
+      await removeJob(kube, input);
+      return this.scheduleRetry(backup, seen.why);
+    }
+    if (seen.is === "waiting" && seen.isHindered) await this.recordError(backup, `Waiting for ${seen.why}.`);
+    return { requeueAfterMs: POLL_INTERVAL_MS };
+  }
+
+  private async createJob(backup: Backup, input: Omit<BackupJobInput, "owner">): Promise<ReconcileResult> {
+    const { apiVersion, kind, metadata } = backup;
+    const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
+    const made = buildStoreOnlyJob({ ...input, owner }, this.settings);
+    const isHome = metadata.namespace === input.namespace;
+    // Kubernetes treats an owner in another namespace as deleted and would collect the Job. Its TTL removes
+    // it instead.
+    const { ownerReferences: _owner, ...free } = made.metadata;
+    try {
+      await ensureJob(this.ports.kube, isHome ? made : { ...made, metadata: free }, input);
+    } catch (error) {
+      const waitsFor = describeJobRejection(error);
+      if (waitsFor === undefined) throw error;
+      return this.scheduleRetry(backup, `Waiting for ${waitsFor}.`);
+    }
+    return { requeueAfterMs: POLL_INTERVAL_MS };
+  }
+
+  /** The store may be unavailable for a long time, so each delay equals the time already spent trying. */
+  private async scheduleRetry(backup: Backup, why: string): Promise<ReconcileResult> {
+    const triedMs = this.now.getTime() - Date.parse(backup.metadata.deletionTimestamp ?? "");
+    const pauseMs = Math.min(MAX_RETRY_DELAY_MS, Math.max(MIN_RETRY_DELAY_MS, triedMs || 0));
+    const retryAt = formatRfc3339(new Date(this.now.getTime() + pauseMs));
+    await this.emitEvent(backup, "Failed", await this.recordError(backup, why, retryAt));
+    return { requeueAfterMs: pauseMs };
+  }
+
+  /** Writes the error to the backup's status and returns the message. */
+  private async recordError(backup: Backup, why: string, retryAt?: string): Promise<string> {
+    const { location = "" } = backup.status ?? {};
+    const again = retryAt === undefined ? "" : ` Retrying at ${retryAt}.`;
+    const message = `Could not delete ${location}: ${ensureFullStop(why)}${again} Set spec.deletionPolicy: retain to delete the MySQLBackup and keep its data.`;
+    const status = buildBackupDeletionErrorStatus(
+      backup,
+      { message, ...(retryAt !== undefined && { retryAt }) },
+      this.now,
+    );
+    const patch = computeMergePatch(backup.status, status);
+    if (patch) await this.ports.kube.patchStatus(toObjectRef(backup), patch);
+    return message;
+  }
+
+  /**
+   * Resolves the backup's store. The backup's status is trusted only when the Secrets are in the backup's own
+   * namespace, where its author can use them anyway. For a cluster in another namespace, the store comes from
+   * the cluster's spec, and only a path that this backup created is deleted.
+   */
+  private async findTrustedStore(backup: Backup): Promise<ResolvedBackupStore | undefined> {
+    const { kube } = this.ports;
+    const namespace = getClusterNamespace(backup);
+    const store = getRecordedBackupStore(backup);
+    const isHome = namespace === backup.metadata.namespace;
+    const isOwn = backup.status?.path?.endsWith(`-${backup.metadata.uid?.slice(0, 8) ?? ""}`) === true;
+    const named = isHome ? store : isOwn ? await this.readStoreFromCluster(backup, store.name) : undefined;
+    const place = named && (await resolveBackupStore(kube, named, namespace));
+    return place && !("waitsFor" in place) ? place : undefined;
+  }
+
+  private async readStoreFromCluster(
+    { spec, metadata }: Backup,
+    name: string,
+  ): Promise<ClusterStoreEntry | undefined> {
+    const { clusterNamespace: namespace, cluster } = spec;
+    const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace, name: cluster };
+    const found = await this.ports.kube.get<MySQLCluster>(ref);
+    if (!found || !allowsNamespace(found, metadata.namespace)) return undefined;
+    return found.spec.backup?.stores?.find((one) => one.name === name);
+  }
+
+  private emitEvent(backup: Backup, reason: "Succeeded" | "Failed", message: string): Promise<void> {
+    return recordKubeEvents(this.ports, backup, [{ reason, message }], this.now);
+  }
+}

@@ -1,0 +1,275 @@
+/**
+ * Tests which scheduled run is due and which backups expire, as pure decisions and through the controller.
+ */
+import { beforeEach, describe, expect, test } from "vitest";
+import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { MySQLBackupSchedule, MySQLBackupScheduleSpec } from "../../../api/kinds/mysqlbackupschedule";
+import { KubeError } from "../../../lib/kube/port";
+import { BackupTestHarness } from "../../../test/kit/controller/backupHarness";
+import { parseCronSchedule } from "../../../api/kinds/cronSchedule";
+import { decideBackupSchedule, computeBackupOverdueCutoff } from "./schedule";
+
+const at = (time: string): Date => new Date(`2026-11-${time}Z`);
+const schedule = (
+  spec: Partial<MySQLBackupScheduleSpec> = {},
+  status: MySQLBackupSchedule["status"] = { observedGeneration: 1, nextRun: "2026-11-21T02:30:00Z" },
+): MySQLBackupSchedule => ({
+  apiVersion: "porpoise.dev/v1",
+  kind: "MySQLBackupSchedule",
+  metadata: {
+    name: "nightly",
+    namespace: "retail",
+    uid: "s1",
+    generation: 1,
+    creationTimestamp: "2026-11-01T00:00:00Z",
+  },
+  spec: { cluster: "shop", schedule: "30 2 * * *", ...spec },
+  status,
+});
+const backupOnDay = (day: number, phase = "Succeeded"): MySQLBackup => {
+  const date = `2026-11-${String(day).padStart(2, "0")}`;
+  const time = `${date}T02:30:05Z`;
+  const ended = phase === "Succeeded" || phase === "Failed";
+  return {
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackup",
+    spec: { cluster: "shop" },
+    metadata: {
+      name: `nightly-${date.replaceAll("-", "")}0230`,
+      namespace: "retail",
+      creationTimestamp: time,
+    },
+    status: {
+      phase,
+      startTime: time,
+      ...(ended && { endTime: `${date}T02:40:00Z` }),
+    } as MySQLBackup["status"],
+  };
+};
+const decide = (one: MySQLBackupSchedule, own: readonly MySQLBackup[], now: Date) =>
+  decideBackupSchedule(one, own, { clock: parseCronSchedule(one.spec), now });
+
+describe("schedule timing", () => {
+  test.each<[string, Partial<MySQLBackupScheduleSpec>, Date, string | undefined]>([
+    ["creates no backup before the scheduled time", {}, at("21T02:29:59"), undefined],
+    ["creates a backup at the scheduled time", {}, at("21T02:30:10"), "nightly-202611210230"],
+    [
+      "creates a late backup within startDeadline",
+      { startDeadline: "2h" },
+      at("21T04:00:00"),
+      "nightly-202611210230",
+    ],
+    ["skips a backup after startDeadline", { startDeadline: "1h" }, at("21T04:00:00"), undefined],
+    [
+      "uses the schedule's time zone",
+      { schedule: "30 3 * * *", timeZone: "Europe/Berlin" },
+      at("21T02:30:10"),
+      "nightly-202611210230",
+    ],
+    ["creates no backup while suspended", { suspend: true }, at("21T02:30:10"), undefined],
+  ])("%s", (_, spec, now, name) => expect(decide(schedule(spec), [], now).make?.metadata.name).toBe(name));
+
+  test("with immediate, creates the first backup straight away and only once", () => {
+    const first = decide(schedule({ immediate: true }, {}), [], at("21T12:00:00"));
+    expect(first.make?.metadata.name).toBe("nightly-202611010000");
+    const next = decide(schedule({ immediate: true }, first.status), [], at("21T12:00:30"));
+    expect(next.make).toBeUndefined();
+    expect(next.status.nextRun).toBe("2026-11-22T02:30:00Z");
+  });
+
+  test("applies a changed schedule only to future runs", () => {
+    const changed = {
+      ...schedule({ schedule: "0 12 * * *" }),
+      metadata: { ...schedule().metadata, generation: 2 },
+    };
+    const { make, status } = decide(changed, [], at("21T13:00:00"));
+    expect([make, status.nextRun]).toEqual([undefined, "2026-11-22T12:00:00Z"]);
+  });
+
+  test("reports a schedule that never matches a date", () => {
+    const { status } = decide(schedule({ schedule: "0 0 30 2 *" }), [], at("21T13:00:00"));
+    const message =
+      "spec.schedule: 0 0 30 2 * never matches a date. Use a cron expression such as 30 2 * * *.";
+    expect(status).toMatchObject({
+      phase: "Failed",
+      conditions: [
+        { type: "Ready", status: "False", reason: "Refused", message },
+        { type: "Stalled", status: "True", reason: "Refused", message },
+      ],
+    });
+  });
+});
+
+describe("B7: missed runs do not accumulate", () => {
+  test("runs only the latest of two weeks of missed hourly runs", () => {
+    const hourly = schedule(
+      { schedule: "0 * * * *", startDeadline: "2h" },
+      { observedGeneration: 1, nextRun: "2026-11-07T00:00:00Z" },
+    );
+    const { make, status } = decide(hourly, [], at("21T12:20:00"));
+    expect(make?.metadata.name).toBe("nightly-202611211200");
+    expect(status).toMatchObject({ lastRun: "2026-11-21T12:00:00Z", nextRun: "2026-11-21T13:00:00Z" });
+  });
+
+  test("with concurrency: forbid, skips a run with an event while the previous backup is running", () => {
+    const { make, events, status } = decide(schedule(), [backupOnDay(20, "Running")], at("21T02:30:10"));
+    expect(make).toBeUndefined();
+    const message =
+      "Skipped the backup scheduled for 2026-11-21T02:30:00Z: backup nightly-202611200230 has not finished.";
+    expect(events).toEqual([{ reason: "Missed", message }]);
+    expect(status.nextRun).toBe("2026-11-22T02:30:00Z");
+  });
+
+  test("with concurrency: queue, queues at most one backup", () => {
+    const queue = schedule({ concurrency: "queue" });
+    const begun = { ...backupOnDay(20, "Running"), status: { phase: "Running", path: "x" } } as MySQLBackup;
+    expect(decide(queue, [begun], at("21T02:30:10")).make).toBeDefined();
+    expect(decide(queue, [begun, backupOnDay(19, "Pending")], at("21T02:30:10")).make).toBeUndefined();
+  });
+});
+
+describe("B10: backup retention", () => {
+  const all = [15, 16, 17, 18, 19, 20].map((day) => backupOnDay(day));
+  const gone = (keep: MySQLBackupScheduleSpec["keep"], own = all) =>
+    decide(schedule({ keep }), own, at("21T02:00:00")).remove.map(({ metadata }) =>
+      metadata.name.slice(14, 16),
+    );
+
+  test.each<[string, MySQLBackupScheduleSpec["keep"], string[]]>([
+    ["keeps all backups without a rule", undefined, []],
+    ["expires backups by count", { last: 4 }, ["15", "16"]],
+    ["expires backups by age", { for: "3d" }, ["15", "16", "17"]],
+    ["keeps a backup that matches either rule", { last: 2, for: "4d" }, ["15", "16"]],
+    ["keeps one backup per week", { weekly: 1 }, ["15", "16", "17", "18", "19"]],
+  ])("%s", (_, keep, names) => expect(gone(keep)).toEqual(names));
+
+  test("keeps a backup with expires: never, even if it failed", () => {
+    const wanted = (one: MySQLBackup): MySQLBackup => ({ ...one, spec: { ...one.spec, expires: "never" } });
+    const failed = [11, 12, 13, 14].map((day) => backupOnDay(day, "Failed"));
+    expect(gone({ last: 1 }, [wanted(backupOnDay(15)), backupOnDay(16), backupOnDay(20)])).toEqual(["16"]);
+    expect(gone(undefined, [wanted(backupOnDay(10, "Failed")), ...failed])).toEqual(["11"]);
+  });
+
+  test("keeps the last successful backup when later backups have failed", () => {
+    expect(
+      gone({ for: "1d" }, [backupOnDay(10), backupOnDay(19, "Failed"), backupOnDay(20, "Failed")]),
+    ).toEqual([]);
+  });
+
+  test("keeps the three newest failed backups", () => {
+    const failed = [16, 17, 18, 19, 20].map((day) => backupOnDay(day, "Failed"));
+    expect(gone(undefined, failed)).toEqual(["17", "16"]);
+  });
+
+  test("names the expired backups in one event", () => {
+    const { events } = decide(schedule({ keep: { last: 4 } }), all, at("21T02:00:00"));
+    expect(events).toEqual([
+      { reason: "Expired", message: "Deleting expired backups: nightly-202611150230, nightly-202611160230." },
+    ]);
+  });
+});
+
+test("expects a successful backup since the second most recent run", () => {
+  const clock = parseCronSchedule(schedule().spec);
+  expect(computeBackupOverdueCutoff(schedule(), clock, at("21T12:00:00"))).toEqual(at("20T02:30:00"));
+  expect(computeBackupOverdueCutoff(schedule({ suspend: true }), clock, at("21T12:00:00"))).toBeUndefined();
+  const young = {
+    ...schedule(),
+    metadata: { ...schedule().metadata, creationTimestamp: "2026-11-20T12:00:00Z" },
+  };
+  expect(computeBackupOverdueCutoff(young, clock, at("21T12:00:00"))).toBeUndefined();
+});
+
+describe("the schedule controller", () => {
+  let w: BackupTestHarness;
+  beforeEach(() => {
+    w = new BackupTestHarness();
+    w.nowMs = at("21T02:30:05").getTime();
+  });
+  const stored = () => w.kube.find("MySQLBackupSchedule retail/nightly") as unknown as MySQLBackupSchedule;
+
+  test("creates a MySQLBackup with the schedule's name and template", async () => {
+    w.kube.put(schedule({ template: { store: "main", expires: "90d" } }));
+    await w.sweep();
+    expect(w.backup("nightly-202611210230")).toMatchObject({
+      metadata: { labels: { "porpoise.dev/schedule": "nightly", "porpoise.dev/cluster": "shop" } },
+      spec: { cluster: "shop", store: "main", expires: "90d" },
+    });
+    expect(stored().status).toMatchObject({ phase: "Active", lastRun: "2026-11-21T02:30:00Z" });
+  });
+
+  test("B6: recognises a backup that it created before a status write failed", async () => {
+    w.kube.put(schedule());
+    const { patchStatus } = w.kube;
+    w.kube.patchStatus = () => Promise.reject(new KubeError(500, "patch status", "away"));
+    await w.sweep();
+    expect(stored().status?.lastRun).toBeUndefined();
+    w.kube.patchStatus = patchStatus;
+    await w.sweep();
+    expect(stored().status?.lastRun).toBe("2026-11-21T02:30:00Z");
+    expect(w.kube.all("MySQLBackup")).toHaveLength(1);
+  });
+
+  test("deletes expired backups and reports the time of the last success", async () => {
+    w.kube.put(schedule({ keep: { last: 1 } }, { observedGeneration: 1, nextRun: "2026-11-22T02:30:00Z" }));
+    for (const backup of [backupOnDay(18), backupOnDay(17)]) {
+      const labels = { "porpoise.dev/schedule": "nightly" };
+      w.kube.put({ ...backup, metadata: { ...backup.metadata, labels } });
+    }
+    await w.sweep();
+    expect(w.kube.all("MySQLBackup").map(({ metadata }) => metadata.name)).toEqual(["nightly-202611180230"]);
+    expect(w.kube.calls).toContain("delete MySQLBackup retail/nightly-202611170230");
+    expect(stored().status?.lastSuccess).toBe("2026-11-18T02:40:00Z");
+    const endedSeconds = at("18T02:40:00").getTime() / 1_000;
+    expect(w.book.listLastSuccessTimes()).toEqual([{ cluster: "retail/shop", endedSeconds }]);
+    expect(w.book.summarise("retail/shop", () => true).expectedSinceMs).toBe(at("20T02:30:00").getTime());
+  });
+
+  test.each([
+    [{ schedule: "*/90 * * * *" }, /^spec\.schedule: steps cannot be greater .*; got \*\/90 \* \* \* \*\./],
+    [{ timeZone: "Europe/Berlim" }, /^spec\.timeZone: unknown time zone; got Europe\/Berlim\./],
+  ])("reports an invalid schedule that bypassed admission: %o", async (spec, message) => {
+    w.kube.put(schedule(spec, undefined));
+    await w.sweep();
+    expect(stored().status).toMatchObject({
+      phase: "Failed",
+      conditions: [
+        { type: "Ready", status: "False", reason: "Refused", message: expect.stringMatching(message) },
+        { type: "Stalled", status: "True", reason: "Refused", message: expect.stringMatching(message) },
+      ],
+    });
+    const { calls } = w.kube;
+    const before = calls.length;
+    await w.sweep();
+    expect(calls).toHaveLength(before);
+  });
+
+  test("reports a skipped run in the status", async () => {
+    w.kube.put(schedule());
+    const labels = { "porpoise.dev/schedule": "nightly" };
+    const open = backupOnDay(20, "Running");
+    w.kube.put({ ...open, metadata: { ...open.metadata, labels } });
+    await w.sweep();
+    expect(stored().status?.conditions?.[0]?.message).toBe(
+      "The schedule is active. Skipped the backup scheduled for 2026-11-21T02:30:00Z: backup nightly-202611200230 has not finished.",
+    );
+  });
+
+  test("reports a rejected backup once and still schedules the next run", async () => {
+    w.kube.put(schedule());
+    w.kube.create = async (object) => {
+      if (object.kind === "MySQLBackup") throw new KubeError(422, "create", "spec.store: no");
+      w.kube.put(object);
+      return true;
+    };
+    await w.sweep();
+    await w.sweep();
+    const message = "Failed to create MySQLBackup nightly-202611210230: create: spec.store: no";
+    expect(w.events("Failed")).toEqual([message]);
+    expect(stored().status).toMatchObject({
+      phase: "Failed",
+      nextRun: "2026-11-22T02:30:00Z",
+      conditions: [{ message }, { type: "Stalled", status: "True", message }],
+    });
+  });
+});

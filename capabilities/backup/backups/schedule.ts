@@ -1,0 +1,281 @@
+/** Decides which run of a MySQLBackupSchedule is due and which of its backups have expired. Pure. */
+import type { BackupRetentionPolicy } from "../../../api/wire/backups";
+import {
+  HEALTHY_REASON,
+  setCondition,
+  type StatusCondition,
+  type ObservedCondition,
+} from "../../../api/kinds/conditions";
+import { parseDurationMs } from "../../../api/kinds/duration";
+import type { ClusterEvent } from "../../../api/kinds/events";
+import { CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
+import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { MySQLBackupSchedule, MySQLBackupScheduleStatus } from "../../../api/kinds/mysqlbackupschedule";
+import { API_VERSION } from "../../../api/kinds/names";
+import { selectExpiredBackups } from "../../../api/plan/retention";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import type { CronSchedule } from "../../../api/kinds/cronSchedule";
+import type { RequiredBackupCheck } from "./kind";
+import { isBackupInProgress, isBackupFinished, isBackupPinned } from "./status";
+
+/** A run that cannot start within this time is skipped. */
+const DEFAULT_START_DEADLINE = "2m";
+/** Leaves space for the rest of the condition message. */
+const MAX_ERROR_LENGTH = 2_000;
+/** Enough failed backups to diagnose the cause. */
+const MAX_FAILED_BACKUPS = 3;
+
+export interface BackupScheduleDecision {
+  readonly make?: MySQLBackup;
+  /** The backups to delete, together with any data they have. */
+  readonly remove: readonly MySQLBackup[];
+  readonly status: MySQLBackupScheduleStatus;
+  readonly events: readonly ClusterEvent[];
+}
+
+/** `backups` are the backups that the schedule created. */
+export function decideBackupSchedule(
+  schedule: MySQLBackupSchedule,
+  backups: readonly MySQLBackup[],
+  {
+    clock,
+    now,
+    isNeeded,
+  }: { readonly clock: CronSchedule; readonly now: Date; readonly isNeeded?: RequiredBackupCheck },
+): BackupScheduleDecision {
+  const due = findDueRun(schedule, clock, now);
+  const run = due && decideRun(schedule, backups, { due, now });
+  const remove = selectBackupsToPrune(schedule, backups, now, isNeeded);
+  const next = schedule.spec.suspend === true ? undefined : clock.next(now);
+  const expiry = remove
+    .filter(({ status }) => status?.phase === "Succeeded")
+    .map(({ metadata }) => metadata.name);
+  return {
+    remove,
+    ...(run?.make && { make: run.make }),
+    status: buildScheduleStatus(schedule, {
+      own: backups,
+      next,
+      now,
+      ...(run?.make && { lastRun: due }),
+      ...(run?.event && { leftOut: ` ${run.event.message}` }),
+    }),
+    events: [
+      ...(run?.event ? [run.event] : []),
+      ...(expiry.length > 0
+        ? [{ reason: "Expired", message: `Deleting expired backups: ${expiry.join(", ")}.` } as const]
+        : []),
+    ],
+  };
+}
+
+/** Returns only the latest due run, so that a long outage does not cause a burst of backups. */
+function findDueRun(
+  { metadata, spec, status }: MySQLBackupSchedule,
+  clock: CronSchedule,
+  now: Date,
+): Date | undefined {
+  if (spec.suspend === true) return undefined;
+  const isNew = status?.lastRun === undefined && status?.nextRun === undefined;
+  if (isNew) return spec.immediate === true ? new Date(metadata.creationTimestamp ?? now) : undefined;
+  const hasSpecChanged = status?.observedGeneration !== metadata.generation;
+  const isDue = Date.parse(status?.nextRun ?? "") <= now.getTime();
+  return isDue && !hasSpecChanged ? clock.last(1, now)[0] : undefined;
+}
+
+interface RunDecision {
+  readonly make?: MySQLBackup;
+  readonly event?: ClusterEvent;
+}
+
+function decideRun(
+  schedule: MySQLBackupSchedule,
+  backups: readonly MySQLBackup[],
+  { due, now }: { readonly due: Date; readonly now: Date },
+): RunDecision {
+  const { spec, status } = schedule;
+  const missed = (why: string): RunDecision => ({
+    event: { reason: "Missed", message: `Skipped the backup scheduled for ${formatRfc3339(due)}: ${why}.` },
+  });
+  const isFirst = status?.lastRun === undefined && spec.immediate === true;
+  const lateMs = now.getTime() - due.getTime();
+  if (!isFirst && lateMs > parseDurationMs(spec.startDeadline ?? DEFAULT_START_DEADLINE))
+    return missed(
+      `the controller did not start it within the startDeadline of ${spec.startDeadline ?? DEFAULT_START_DEADLINE}`,
+    );
+  const make = buildScheduledBackup(schedule, due);
+  const open = backups.filter((one) => !isBackupFinished(one) && one.metadata.name !== make.metadata.name);
+  const [before] = spec.concurrency === "queue" ? open.filter((one) => !isBackupInProgress(one)) : open;
+  if (before) return missed(`backup ${before.metadata.name} has not finished`);
+  return { make };
+}
+
+/** Formats a time as 202611210230. */
+export const formatBackupNameTimestamp = (time: Date): string =>
+  time.toISOString().slice(0, 16).replace(/\D/g, "");
+
+/** The name derives from the scheduled time, which makes creation idempotent. */
+export function buildScheduledBackup({ metadata, spec }: MySQLBackupSchedule, due: Date): MySQLBackup {
+  const { cluster, clusterNamespace, template = {} } = spec;
+  return {
+    apiVersion: API_VERSION,
+    kind: MYSQLBACKUP_KIND,
+    metadata: {
+      name: `${metadata.name}-${formatBackupNameTimestamp(due)}`,
+      namespace: metadata.namespace,
+      labels: { [LABEL.cluster]: cluster, [LABEL.schedule]: metadata.name },
+      finalizers: [CLEANUP_FINALIZER],
+    },
+    spec: { cluster, ...(clusterNamespace !== undefined && { clusterNamespace }), ...template },
+  };
+}
+
+/**
+ * Applies `spec.keep`, which never expires the last successful backup or one that the archive needs. Also
+ * selects all but the newest few failed backups.
+ */
+export function selectBackupsToPrune(
+  { spec }: Pick<MySQLBackupSchedule, "spec">,
+  backups: readonly MySQLBackup[],
+  now: Date,
+  isNeeded: RequiredBackupCheck = () => false,
+): readonly MySQLBackup[] {
+  const present = backups.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const good = present.filter(({ status }) => status?.phase === "Succeeded");
+  const { for: age, ...rules } = spec.keep ?? {};
+  const keep: BackupRetentionPolicy = { ...rules, ...(age !== undefined && { forMs: parseDurationMs(age) }) };
+  const known = good.map((one) => ({
+    path: one.metadata.name,
+    begunAt: new Date(getStartTimeMs(one)),
+    pinned: isBackupPinned(one),
+  }));
+  const gone = new Set(selectExpiredBackups(known, keep, now).backups);
+  const failed = present
+    .filter((one) => one.status?.phase === "Failed" && !isBackupPinned(one))
+    .sort((a, b) => getStartTimeMs(b) - getStartTimeMs(a))
+    .slice(MAX_FAILED_BACKUPS);
+  return [...good.filter((one) => gone.has(one.metadata.name) && !isNeeded(one)), ...failed];
+}
+
+const getStartTimeMs = ({ status, metadata }: MySQLBackup): number =>
+  Date.parse(status?.startTime ?? metadata.creationTimestamp ?? "") || 0;
+
+/**
+ * Returns the end of the Ready message if the latest finished backup failed, and otherwise an empty string.
+ */
+export function describeLatestBackupFailure(backups: readonly MySQLBackup[]): string {
+  const endedMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
+  const [last] = backups.filter(isBackupFinished).sort((a, b) => endedMs(b) - endedMs(a));
+  if (last?.status?.phase !== "Failed") return "";
+  const why = last.status.conditions?.find(({ type }) => type === "Failed")?.message ?? "";
+  return ` The latest backup, ${last.metadata.name}, failed: ${why.slice(0, MAX_ERROR_LENGTH)}`;
+}
+
+/** Returns when the last successful backup finished. */
+export function findLastBackupSuccessTime(backups: readonly MySQLBackup[]): string | undefined {
+  const ends = backups.flatMap(({ status }) => (status?.phase === "Succeeded" ? (status.endTime ?? []) : []));
+  return ends.sort((a, b) => Date.parse(b) - Date.parse(a))[0];
+}
+
+/**
+ * Returns the time since which a backup should have succeeded, allowing one of two consecutive runs to fail.
+ * Returns undefined if the schedule is inactive or has not had two runs.
+ */
+export function computeBackupOverdueCutoff(
+  { metadata, spec }: MySQLBackupSchedule,
+  clock: CronSchedule,
+  now: Date,
+): Date | undefined {
+  if (spec.suspend === true || metadata.deletionTimestamp !== undefined) return undefined;
+  const since = clock.last(2, now)[1];
+  const isOlder = since !== undefined && since.getTime() < Date.parse(metadata.creationTimestamp ?? "");
+  return isOlder ? undefined : since;
+}
+
+interface ScheduleStatusInput {
+  readonly own: readonly MySQLBackup[];
+  readonly next?: Date;
+  readonly lastRun?: Date;
+  /** The message about a skipped run. */
+  readonly leftOut?: string;
+  readonly now: Date;
+}
+
+function buildScheduleStatus(
+  { metadata, spec, status = {} }: MySQLBackupSchedule,
+  { own: backups, next, lastRun, leftOut, now }: ScheduleStatusInput,
+): MySQLBackupScheduleStatus {
+  const { nextRun: _before, ...rest } = status;
+  const success = findLastBackupSuccessTime(backups) ?? status.lastSuccess;
+  const isSuspended = spec.suspend === true;
+  const known = (status.conditions ?? []) as readonly StatusCondition[];
+  const ready: ConditionState = isSuspended
+    ? {
+        status: "False",
+        reason: "Suspended",
+        message: "The schedule is suspended. Set spec.suspend: false to resume backups.",
+      }
+    : next
+      ? {
+          status: "True",
+          reason: HEALTHY_REASON,
+          message: `The schedule is active.${leftOut ?? ""}${describeLatestBackupFailure(backups)}`,
+        }
+      : buildRefusedState(
+          `spec.schedule: ${spec.schedule} never matches a date. Use a cron expression such as 30 2 * * *.`,
+        );
+  return {
+    ...rest,
+    phase: isSuspended ? "Suspended" : next ? "Active" : "Failed",
+    observedGeneration: metadata.generation,
+    conditions: buildConditions(known, ready, now),
+    ...(lastRun && { lastRun: formatRfc3339(lastRun) }),
+    ...(next && { nextRun: formatRfc3339(next) }),
+    ...(success !== undefined && { lastSuccess: success }),
+  };
+}
+
+type ConditionState = Omit<ObservedCondition, "type">;
+
+const buildRefusedState = (message: string): ConditionState => ({
+  status: "False",
+  reason: "Refused",
+  message,
+});
+
+/** A problem that the user must fix also sets Stalled. */
+function buildConditions(
+  known: readonly StatusCondition[],
+  ready: ConditionState,
+  now: Date,
+): readonly StatusCondition[] {
+  const isStuck = ready.reason === "Refused";
+  const stalled: ConditionState = isStuck
+    ? { ...ready, status: "True" }
+    : { status: "False", reason: HEALTHY_REASON, message: "Nothing is blocking the schedule." };
+  const all = [
+    { type: "Ready", ...ready },
+    { type: "Stalled", ...stalled },
+  ] as const;
+  return all.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), known);
+}
+
+/** The schedule is invalid or admission rejects its backups, so it creates nothing until that is fixed. */
+export function buildStalledScheduleStatus(
+  { metadata, status = {} }: MySQLBackupSchedule,
+  { message, nextRun }: { readonly message: string; readonly nextRun?: string },
+  now: Date,
+): MySQLBackupScheduleStatus {
+  const { nextRun: _before, ...rest } = status;
+  return {
+    ...rest,
+    phase: "Failed",
+    observedGeneration: metadata.generation,
+    conditions: buildConditions(
+      (status.conditions ?? []) as readonly StatusCondition[],
+      buildRefusedState(message),
+      now,
+    ),
+    ...(nextRun !== undefined && { nextRun }),
+  };
+}

@@ -1,0 +1,177 @@
+/** Creates scheduled backups and deletes expired ones, independently of the cluster's reconcile. */
+import {
+  parseCronSchedule,
+  validateCronSchedule,
+  type CronSchedule,
+  type CronScheduleProblem,
+} from "../../../api/kinds/cronSchedule";
+import { LABEL } from "../../../api/kinds/labels";
+import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import {
+  MYSQLBACKUPSCHEDULE_KIND,
+  type MySQLBackupSchedule,
+  type MySQLBackupScheduleStatus,
+} from "../../../api/kinds/mysqlbackupschedule";
+import { API_VERSION } from "../../../api/kinds/names";
+import { isDefinitiveApiRejection } from "../../../lib/kube/errors";
+import { recordKubeEvents } from "../../../lib/kube/events";
+import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { computeMergePatch } from "../../../lib/kube/patch";
+import type { KubeClient } from "../../../lib/kube/port";
+import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
+import { PerObjectController, type ObjectControllerDependencies } from "../../core/records/objectController";
+import { getRecordClusterKey } from "../../core/records/openRecords";
+import type { BackupHistoryCache, ScheduledBackupExpectation } from "./historyCache";
+import { BACKUP_RECORD_KIND, getBackupScheduleName, type RequiredBackupCheck } from "./kind";
+import {
+  decideBackupSchedule,
+  computeBackupOverdueCutoff,
+  findLastBackupSuccessTime,
+  selectBackupsToPrune,
+  describeLatestBackupFailure,
+  buildStalledScheduleStatus,
+} from "./schedule";
+import { getErrorMessage } from "../../../lib/errorMessage";
+
+type Schedule = MySQLBackupSchedule & KubeObject;
+
+export class BackupScheduleController {
+  readonly loop: PerObjectController<Schedule>;
+
+  constructor(
+    private readonly ports: ObjectControllerDependencies,
+    private readonly book: BackupHistoryCache,
+    private readonly isNeeded?: RequiredBackupCheck,
+  ) {
+    this.loop = new PerObjectController<Schedule>(
+      {
+        kind: MYSQLBACKUPSCHEDULE_KIND,
+        trim: withoutThirdPartyMetadata,
+        isDue,
+        run: (schedule, now) => this.reconcile(schedule, now),
+      },
+      ports,
+    );
+  }
+
+  /** `backups` must be every MySQLBackup. */
+  async sweep(backups: readonly MySQLBackup[]): Promise<void> {
+    const now = this.ports.now();
+    const backupsBySchedule = new Map<string, MySQLBackup[]>();
+    for (const backup of backups) {
+      const key = `${backup.metadata.namespace}/${getBackupScheduleName(backup) ?? ""}`;
+      backupsBySchedule.set(key, [...(backupsBySchedule.get(key) ?? []), backup]);
+    }
+    const expected: ScheduledBackupExpectation[] = [];
+    for (const schedule of await this.loop.sweep()) {
+      const own = backupsBySchedule.get(getScheduleKey(schedule)) ?? [];
+      const clock = tryParseSchedule(schedule);
+      const since = clock && computeBackupOverdueCutoff(schedule, clock, now);
+      const { namespace } = schedule.metadata;
+      if (since)
+        expected.push({ cluster: getRecordClusterKey(schedule), namespace, sinceMs: since.getTime() });
+      const isStatusOutdated =
+        (findLastBackupSuccessTime(own) !== undefined &&
+          findLastBackupSuccessTime(own) !== schedule.status?.lastSuccess) ||
+        getReadyMessage(schedule)?.endsWith(describeLatestBackupFailure(own)) === false;
+      if (isStatusOutdated || selectBackupsToPrune(schedule, own, now, this.isNeeded).length > 0)
+        this.loop.add(schedule);
+    }
+    this.book.setExpectations(expected);
+  }
+
+  private async reconcile(schedule: Schedule, now: Date): Promise<undefined> {
+    const { kube } = this.ports;
+    if (schedule.metadata.deletionTimestamp !== undefined) return;
+    const { name, namespace } = schedule.metadata;
+    const fault = validateCronSchedule(schedule.spec);
+    if (fault)
+      return this.writeStatus(
+        schedule,
+        buildStalledScheduleStatus(schedule, { message: describeInvalidSchedule(schedule, fault) }, now),
+      );
+    const own = await kube.list<MySQLBackup & KubeObject>({
+      apiVersion: API_VERSION,
+      kind: MYSQLBACKUP_KIND,
+      namespace,
+      labels: { [LABEL.schedule]: name },
+      trim: (object) => BACKUP_RECORD_KIND.trim(object) as KubeObject,
+    });
+    const { make, remove, status, events } = decideBackupSchedule(schedule, own, {
+      clock: parseCronSchedule(schedule.spec),
+      now,
+      ...(this.isNeeded && { isNeeded: this.isNeeded }),
+    });
+    const refusal = make && (await this.createBackup(make));
+    for (const backup of remove) await deleteBackupWithData(kube, backup);
+    const { nextRun } = status;
+    const next = nextRun !== undefined && { nextRun };
+    await this.writeStatus(
+      schedule,
+      refusal === undefined
+        ? status
+        : buildStalledScheduleStatus({ ...schedule, status }, { message: refusal, ...next }, now),
+    );
+    const refused = refusal === undefined ? [] : [{ reason: "Failed", message: refusal } as const];
+    await recordKubeEvents(this.ports, schedule, [...events, ...refused], now);
+  }
+
+  private async writeStatus(schedule: Schedule, status: MySQLBackupScheduleStatus): Promise<undefined> {
+    const patch = computeMergePatch(schedule.status, status);
+    if (patch)
+      await this.ports.kube.patchStatus(toObjectRef(schedule), patch, schedule.metadata.resourceVersion);
+  }
+
+  /**
+   * Returns an error message if the backup is rejected. An existing backup is from an earlier reconcile that
+   * could not record it.
+   */
+  private async createBackup(backup: MySQLBackup): Promise<string | undefined> {
+    try {
+      await this.ports.kube.create(backup);
+      return undefined;
+    } catch (error) {
+      // An immediate retry would be rejected too, so leave it to the next scheduled run.
+      if (isDefinitiveApiRejection(error))
+        return `Failed to create MySQLBackup ${backup.metadata.name}: ${getErrorMessage(error)}`;
+      throw error;
+    }
+  }
+}
+
+/** Overrides the backup's deletionPolicy, which applies only to manual deletion. */
+export async function deleteBackupWithData(
+  kube: Pick<KubeClient, "patch" | "delete">,
+  backup: MySQLBackup,
+): Promise<void> {
+  const ref = toObjectRef(backup);
+  if (backup.spec.deletionPolicy !== "delete") await kube.patch(ref, { spec: { deletionPolicy: "delete" } });
+  await kube.delete(ref, backup.metadata.uid);
+}
+
+/** Returns undefined unless the schedule is ready. Otherwise it has a more important problem to report. */
+const getReadyMessage = ({ status }: Schedule): string | undefined =>
+  status?.conditions?.find((one) => one.type === "Ready" && one.status === "True")?.message;
+
+const getScheduleKey = ({ metadata }: Schedule): string => `${metadata.namespace}/${metadata.name}`;
+
+/**
+ * A schedule is due when it has changed, its next run has arrived, or this release accepts what another
+ * rejected.
+ */
+function isDue(schedule: Schedule, now: Date): boolean {
+  const { metadata, spec, status } = schedule;
+  if (metadata.deletionTimestamp !== undefined) return false;
+  if (status?.phase === undefined || status.observedGeneration !== metadata.generation) return true;
+  if (spec.suspend === true) return false;
+  if (status.nextRun === undefined) return tryParseSchedule(schedule)?.next(now) !== undefined;
+  return Date.parse(status.nextRun) <= now.getTime();
+}
+
+/** An invalid schedule that bypassed admission must not abort the sweep of the others. */
+function tryParseSchedule({ spec }: Schedule): CronSchedule | undefined {
+  return validateCronSchedule(spec) ? undefined : parseCronSchedule(spec);
+}
+
+const describeInvalidSchedule = ({ spec }: Schedule, { field, what }: CronScheduleProblem): string =>
+  `spec.${field}: ${what}; got ${spec[field] ?? ""}. No backups are created until this is corrected.`;

@@ -1,0 +1,199 @@
+/** Tests `method: snapshot` with the CSI controllers simulated. */
+import { beforeEach, describe, expect, test } from "vitest";
+import {
+  SUCCESSFUL_BACKUP_RESULT,
+  BackupTestHarness,
+  SAMPLE_BACKUP_STORES,
+} from "../../../test/kit/controller/backupHarness";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { Job } from "../jobs/jobs";
+import { VOLUME_SNAPSHOT_TYPE, type VolumeSnapshot } from "../jobs/snapshots";
+import { findArchiverStartWait, describeKnownSnapshotLimitation, evaluateVolumeSnapshot } from "./snapshot";
+
+const DRIVER = "disks.example.com";
+const NAME = "nightly-00000001";
+const now = new Date("2026-11-21T12:00:00Z");
+
+describe("evaluateVolumeSnapshot", () => {
+  const old = "2026-11-21T11:40:00Z";
+  const young = "2026-11-21T11:59:00Z";
+  const taken = { creationTime: old };
+  const inUse = { message: "rpc error: code = FailedPrecondition desc = volume pvc-1 is in use" };
+  const cases: readonly [string, string, VolumeSnapshot["status"], object][] = [
+    ["waits for a new snapshot", young, undefined, { is: "under way" }],
+    ["waits for a snapshot that is taken but not ready", old, taken, { is: "under way" }],
+    [
+      "returns the size of a ready snapshot",
+      old,
+      { ...taken, readyToUse: true, restoreSize: "10Gi" },
+      { is: "ready", snapshot: { size: "10Gi" } },
+    ],
+    [
+      "gives up immediately when the volume is in use",
+      young,
+      { error: inUse },
+      { is: "refused", ofClass: true },
+    ],
+    [
+      "waits after an error that may be transient",
+      young,
+      { error: { message: "throttled" } },
+      { is: "under way" },
+    ],
+    [
+      "gives up when an error has persisted for 20 minutes",
+      old,
+      { error: { message: "throttled" } },
+      { is: "refused", ofClass: false },
+    ],
+    ["gives up when the driver never takes the snapshot", old, {}, { is: "refused", ofClass: false }],
+  ];
+  test.each(cases)("%s", (_, creationTimestamp, status, expected) => {
+    const snapshot = {
+      ...VOLUME_SNAPSHOT_TYPE,
+      metadata: { name: "x", namespace: "retail", creationTimestamp },
+      status,
+    };
+    expect(evaluateVolumeSnapshot(snapshot as VolumeSnapshot, now)).toMatchObject(expected);
+  });
+});
+
+test("remembers a snapshot limitation per StorageClass for 30 days", () => {
+  const known = { storageClass: "fast", since: "2026-11-01T00:00:00Z" };
+  expect(describeKnownSnapshotLimitation(known, "fast", now)).toMatch(/^StorageClass fast cannot snapshot/);
+  expect(describeKnownSnapshotLimitation(known, "other", now)).toBeUndefined();
+  expect(describeKnownSnapshotLimitation(known, "fast", new Date("2026-12-02T00:00:00Z"))).toBeUndefined();
+});
+
+test.each([
+  ["waits for the archive of a new store", {}, { archiveLag: undefined }, true],
+  ["does not wait for an archive that has started", {}, { archiveLag: "7s" }, false],
+  ["does not wait for a disabled archive", { archive: { enabled: false } }, {}, false],
+  ["does not wait for an archive in another store", { archive: { store: "disk" } }, {}, false],
+])("a snapshot %s", (_, more, backup, isAwaited) => {
+  const cluster = { spec: { backup: { ...SAMPLE_BACKUP_STORES, ...more } }, status: { backup } };
+  const asked = { metadata: { name: "nightly", namespace: "retail", creationTimestamp: now.toISOString() } };
+  const awaited = findArchiverStartWait(cluster, asked, { store: "main", now });
+  expect(awaited !== undefined).toBe(isAwaited);
+});
+
+describe("a snapshot backup", () => {
+  let w: BackupTestHarness;
+  beforeEach(async () => {
+    w = new BackupTestHarness();
+    await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
+    const annotations = { "volume.kubernetes.io/storage-provisioner": DRIVER };
+    const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", spec: { storageClassName: "fast" } };
+    for (const instance of ["shop-0", "shop-1", "shop-2"])
+      w.kube.put({
+        ...claim,
+        metadata: { name: `data-${instance}-0`, namespace: "retail", annotations },
+      });
+    const snapshotClass = {
+      apiVersion: VOLUME_SNAPSHOT_TYPE.apiVersion,
+      kind: "VolumeSnapshotClass",
+      driver: DRIVER,
+    };
+    w.kube.put({ ...snapshotClass, metadata: { name: "fast-snapshots" } });
+  });
+  const taken = () => w.kube.find<VolumeSnapshot>(`VolumeSnapshot retail/${NAME}`);
+  const become = (status: object) => w.kube.put({ ...taken()!, status } as KubeObject);
+  const scratchOf = (job: Job | undefined) =>
+    job?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral?.volumeClaimTemplate
+      ?.spec;
+  const ready = { readyToUse: true, creationTime: "2026-11-21T12:00:00Z", restoreSize: "12Gi" };
+
+  test("snapshots a replica's volume, verifies it, and fails if the snapshot is later deleted", async () => {
+    w.createBackup("nightly", { method: "snapshot" });
+    await w.run();
+    expect(taken()).toMatchObject({
+      spec: {
+        volumeSnapshotClassName: "fast-snapshots",
+        source: { persistentVolumeClaimName: "data-shop-1-0" },
+      },
+    });
+    expect(w.jobs()).toEqual([]);
+    await w.run();
+    expect(w.describeBackup("nightly")).toBe(`Pending: Waiting for VolumeSnapshot ${NAME} to be ready.`);
+    become(ready);
+    await w.run();
+    const [job] = w.jobs();
+    expect(scratchOf(job)).toMatchObject({
+      dataSource: { kind: "VolumeSnapshot", name: NAME },
+      resources: { requests: { storage: "12Gi" } },
+      storageClassName: "fast",
+    });
+    expect(w.getJobConfig(job)).toMatchObject({ snapshot: NAME, takenOf: "shop-1" });
+    expect(w.getJobConfig(job)["path"]).toMatch(/\/snapshot\//);
+    w.startJobs();
+    w.finishJob(NAME, { ...SUCCESSFUL_BACKUP_RESULT, storedBytes: 0 });
+    await w.run();
+    expect(w.backup("nightly")?.status).toMatchObject({ phase: "Succeeded", snapshot: NAME, verified: true });
+    expect(w.backup("nightly")?.status?.size).toBeUndefined();
+    expect(taken()).toBeDefined();
+    await w.sweep();
+    expect(w.backup("nightly")?.status?.phase).toBe("Succeeded");
+    w.kube.objects.delete(`VolumeSnapshot retail/${NAME}`);
+    w.nowMs += 600_000;
+    await w.sweep();
+    expect(w.describeBackup("nightly")).toMatch(
+      /^Failed: VolumeSnapshot \S+ was deleted, so this backup can no longer be restored/,
+    );
+    expect(w.jobs().map((one) => w.getJobConfig(one)["path"])).toEqual([w.backup("nightly")?.status?.path]);
+  });
+
+  test("falls back to a clone if a volume in use cannot be snapshotted, and remembers that for the next backup", async () => {
+    w.createBackup("nightly", { method: "snapshot" });
+    await w.run();
+    become({ error: { message: "volume is in use" } });
+    await w.run();
+    expect(taken()).toBeUndefined();
+    expect(w.getJobConfig(w.jobs()[0])["path"]).toMatch(/\/base\//);
+    w.startJobs();
+    w.finishJob(NAME, SUCCESSFUL_BACKUP_RESULT);
+    await w.run();
+    expect(w.describeBackup("nightly")).toMatch(
+      /Used method clone instead of snapshot: StorageClass fast cannot snapshot a volume in use/,
+    );
+    expect(w.cluster().status?.backup?.noSnapshots).toMatchObject({ storageClass: "fast" });
+    w.createBackup("second", { method: "snapshot" });
+    await w.run();
+    expect(w.kube.all("VolumeSnapshot")).toEqual([]);
+    expect(w.backup("second")?.status?.noSnapshot).toMatch(/^StorageClass fast cannot snapshot/);
+  });
+
+  test("waits up to five minutes for archiving to start", async () => {
+    w.applySpec({ backup: SAMPLE_BACKUP_STORES });
+    w.createBackup("nightly", { method: "snapshot" });
+    await w.run();
+    expect(w.describeBackup("nightly")).toBe(
+      "Pending: Waiting for binary log archiving to start, so that the snapshot can be used for point-in-time recovery.",
+    );
+    expect(w.kube.all("VolumeSnapshot")).toEqual([]);
+    w.nowMs += 300_000;
+    await w.run();
+    expect(taken()).toBeDefined();
+  });
+
+  test("deletes its VolumeSnapshot when verification fails", async () => {
+    w.createBackup("nightly", { method: "snapshot" });
+    await w.run();
+    become(ready);
+    await w.run();
+    w.startJobs();
+    w.finishJob(NAME, { error: "mysqld did not start." }, 1);
+    await w.run();
+    expect(w.describeBackup("nightly")).toBe("Failed: mysqld did not start.");
+    expect(taken()).toBeUndefined();
+  });
+
+  test("fails when the volume has no VolumeSnapshotClass", async () => {
+    w.kube.objects.delete("VolumeSnapshotClass fast-snapshots");
+    w.createBackup("nightly", { method: "snapshot" });
+    await w.run();
+    expect(w.describeBackup("nightly")).toBe(
+      `Failed: spec.method: no VolumeSnapshotClass exists for ${DRIVER}; got snapshot. Set up volume snapshots, or use clone.`,
+    );
+    expect(w.kube.all("VolumeSnapshot")).toEqual([]);
+  });
+});

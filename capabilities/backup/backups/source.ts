@@ -1,0 +1,88 @@
+/** Chooses the member to back up from the statuses that the members report. Pure. */
+import { MYSQL_PORT } from "../../../api/wire/agent";
+import type { MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
+import { resourceNames } from "../../../api/kinds/names";
+import { getMaxReplicaLagMs, type DefaultedCluster } from "../../core/cluster/cluster";
+import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
+import { isWritablePrimary } from "../../core/cluster/members/leadership";
+
+export interface BackupSourceMember {
+  readonly name: string;
+  /** The pod's UID. A replacement pod with the same name is a different source. */
+  readonly pod: string;
+  readonly serves: "replica" | "primary";
+  /** The port on which mysqld accepts connections from the cluster's own pods. */
+  readonly port: number;
+}
+
+export type BackupSourceChoice = BackupSourceMember | { readonly waitsFor: string };
+
+/**
+ * Chooses the healthy replica with the least lag. The primary is used only on request or when no other member
+ * holds data. `from` is "replica", "primary" or an ordinal.
+ */
+export function chooseBackupSource(
+  cluster: DefaultedCluster,
+  instances: readonly ObservedInstance[],
+  from: MySQLBackupSpec["from"],
+): BackupSourceChoice {
+  const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
+  const copying = members.find(({ member }) => member?.mysqld === "cloning");
+  // A server can donate only one clone at a time, and a member without data takes priority.
+  if (copying) return { waitsFor: `${copying.name} to finish cloning` };
+  const requested = String(from ?? cluster.spec.backup?.from ?? "replica");
+  if (requested === "primary") return chooseOrWait(members.find(isPrimary), "a writable primary");
+  if (requested !== "replica")
+    return chooseByName(members, resourceNames.instance(cluster.metadata.name, Number(requested)));
+  const others = members.filter((one) => !isPrimary(one));
+  if (members.length === 1) return chooseOrWait(members.find(isPrimary), "a writable primary");
+  const [best] = others
+    .filter((one) => describeUnsuitability(one, getMaxReplicaLagMs(cluster)) === undefined)
+    .sort((a, b) => Number(a.kind === "learner") - Number(b.kind === "learner") || getLagMs(a) - getLagMs(b));
+  if (best) return toSource(best);
+  const each = others
+    .map((one) => `${one.name} ${describeUnsuitability(one, getMaxReplicaLagMs(cluster)) ?? "is healthy"}`)
+    .join("; ");
+  return { waitsFor: `a healthy replica (${each}). To back up the primary instead, use spec.from: primary` };
+}
+
+/** Returns the named member as a source, or undefined if it is not healthy. */
+export function findHealthyBackupSource(
+  instances: readonly ObservedInstance[],
+  name: string,
+): BackupSourceMember | undefined {
+  const found = instances.find((one) => one.name === name);
+  if (!found || (!isPrimary(found) && describeUnsuitability(found, Infinity) !== undefined)) return undefined;
+  return toSource(found);
+}
+
+const isPrimary = ({ member }: ObservedInstance): boolean => isWritablePrimary(member);
+const getLagMs = ({ member }: ObservedInstance): number => member?.lagMs ?? 0;
+
+function chooseByName(members: readonly ObservedInstance[], name: string): BackupSourceChoice {
+  const found = members.find((one) => one.name === name);
+  if (!found) return { waitsFor: `${name}, which does not exist` };
+  const fault = isPrimary(found) ? undefined : describeUnsuitability(found, Infinity);
+  return fault === undefined ? toSource(found) : { waitsFor: `${name}, which ${fault}` };
+}
+
+const chooseOrWait = (member: ObservedInstance | undefined, waitsFor: string): BackupSourceChoice =>
+  member ? toSource(member) : { waitsFor };
+
+function toSource(instance: ObservedInstance): BackupSourceMember {
+  const { name, pod, member } = instance;
+  const port = member?.ports?.members ?? MYSQL_PORT;
+  return { name, pod: pod?.uid ?? "", serves: isPrimary(instance) ? "primary" : "replica", port };
+}
+
+/** Returns why a member cannot be backed up, as text that follows its name, or undefined if it can. */
+function describeUnsuitability(instance: ObservedInstance, maxLagMs: number): string | undefined {
+  const { member, pod } = instance;
+  if (pod?.terminating === true) return "is terminating";
+  if (!member) return `is not responding (${describeInstanceState(instance)})`;
+  if (member.errant !== "") return "has errant transactions";
+  if (member.delayMs !== undefined) return "is a delayed replica";
+  if (member.mysqld !== "running" || !member.ready)
+    return `is not ready (${describeInstanceState(instance)})`;
+  return getLagMs(instance) > maxLagMs ? "is lagging" : undefined;
+}

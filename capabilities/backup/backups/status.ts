@@ -1,0 +1,279 @@
+/** Builds MySQLBackup.status for each stage of a backup. Pure. */
+import type { JobProgress } from "../../../api/wire/jobProgress";
+import {
+  HEALTHY_REASON,
+  setCondition,
+  type StatusCondition,
+  type ObservedCondition,
+  type ConditionReason,
+} from "../../../api/kinds/conditions";
+import { formatDuration, parseDurationMs } from "../../../api/kinds/duration";
+import type { MySQLBackup, MySQLBackupStatus } from "../../../api/kinds/mysqlbackup";
+import { formatQuantity } from "../../../api/kinds/quantity";
+import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
+import { computeBackoffMs } from "../../../lib/backoff";
+import { ensureFullStop, formatJobProgress, type SuccessfulJobResult } from "../jobs/progress";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";
+
+/** Length limits from the CRD schema. */
+const MAX_MESSAGE_LENGTH = 4_000;
+const MAX_GTID_SET_LENGTH = 65_536;
+
+export type BackupFailureReason = "Refused" | "TimedOut" | "ClusterMissing" | "Error";
+
+export const isBackupFinished = ({ status }: Pick<MySQLBackup, "status">): boolean =>
+  status?.phase === "Succeeded" || status?.phase === "Failed";
+
+/** Returns whether the backup has a Job or is about to get one. */
+export const isBackupInProgress = ({ status }: Pick<MySQLBackup, "status">): boolean =>
+  !isBackupFinished({ status }) && status?.path !== undefined;
+
+/** Returns the method in use, which differs from the spec when a snapshot has fallen back to a clone. */
+export function getEffectiveBackupMethod({
+  spec,
+  status,
+}: Pick<MySQLBackup, "spec" | "status">): "clone" | "dump" | "snapshot" {
+  const { method = "clone" } = spec;
+  return method === "snapshot" && status?.noSnapshot !== undefined ? "clone" : method;
+}
+
+/** A pinned backup never expires. */
+export const isBackupPinned = ({ spec }: Pick<MySQLBackup, "spec">): boolean => spec.expires === "never";
+
+/** An expired backup is deleted together with its data. */
+export function isBackupExpired({ spec, status }: MySQLBackup, now: Date): boolean {
+  const ended = Date.parse(status?.endTime ?? "");
+  if (spec.expires === undefined || isBackupPinned({ spec }) || Number.isNaN(ended)) return false;
+  return now.getTime() - ended >= parseDurationMs(spec.expires);
+}
+
+/** The backup is queued, or something that it needs is missing. */
+export function buildWaitingBackupStatus(
+  backup: MySQLBackup,
+  waitsFor: string,
+  now: Date,
+): MySQLBackupStatus {
+  const { status = {}, metadata } = backup;
+  const phase = status.phase ?? "Pending";
+  const conditions = buildInProgressConditions(
+    status,
+    { reason: "Queued", message: `Waiting for ${waitsFor}.` },
+    now,
+  );
+  return { ...status, phase, observedGeneration: metadata.generation, conditions };
+}
+
+export interface BackupStartDetails {
+  /** Relative to the store's prefix. */
+  readonly path: string;
+  readonly location: string;
+  readonly store: ClusterStoreEntry;
+  readonly source: string;
+  /** The name of the backup's VolumeSnapshot. */
+  readonly snapshot?: string;
+}
+
+/**
+ * This status is written before the Job is created, so that the data's location is known whatever happens to
+ * the Job.
+ */
+export function buildStartedBackupStatus(
+  { metadata, status = {} }: MySQLBackup,
+  { path, location, store, source, snapshot }: BackupStartDetails,
+  now: Date,
+): MySQLBackupStatus {
+  const named = snapshot !== undefined && { snapshot };
+  const message = describeActivity({ source, location, ...named });
+  return {
+    ...status,
+    phase: "Pending",
+    path,
+    location,
+    source,
+    ...named,
+    store: store as unknown as Readonly<Record<string, unknown>>,
+    startTime: formatRfc3339(now),
+    observedGeneration: metadata.generation,
+    conditions: buildInProgressConditions(status, { reason: "Running", message }, now),
+  };
+}
+
+export function buildRunningBackupStatus(
+  { status = {} }: MySQLBackup,
+  progress: JobProgress | undefined,
+  now: Date,
+): MySQLBackupStatus {
+  const phase = progress?.phase === "checking" ? "Verifying" : "Running";
+  const shown = progress && { progress: formatJobProgress(progress) };
+  return {
+    ...status,
+    phase,
+    ...shown,
+    conditions: buildInProgressConditions(
+      status,
+      { reason: "Running", message: describeActivity(status) },
+      now,
+    ),
+  };
+}
+
+const describeActivity = ({ source = "", location = "", snapshot }: MySQLBackupStatus): string =>
+  snapshot === undefined
+    ? `Backing up ${source} to ${location}.`
+    : `Creating and verifying VolumeSnapshot ${snapshot} of ${source}.`;
+
+/** Resets a backup whose snapshot failed to not started. `why` is a complete sentence. */
+export function buildCloneFallbackStatus({ status = {} }: MySQLBackup, why: string): MySQLBackupStatus {
+  const { path, location, source, store, snapshot, ...rest } = status;
+  return { ...rest, noSnapshot: why.slice(0, MAX_FALLBACK_REASON_LENGTH) };
+}
+
+const MAX_FALLBACK_REASON_LENGTH = 1_000;
+
+export function buildSucceededBackupStatus(
+  backup: MySQLBackup,
+  result: SuccessfulJobResult,
+  now: Date,
+): MySQLBackupStatus {
+  const { progress: _over, ...status } = backup.status ?? {};
+  const { gtids, version, storedBytes, dataBytes, endedAt } = result;
+  const ended = Number.isNaN(Date.parse(endedAt)) ? now : new Date(endedAt);
+  const size = formatQuantity(storedBytes);
+  const method = getEffectiveBackupMethod(backup);
+  const isDump = method === "dump";
+  const took = describeDuration(status, ended);
+  const detail = isDump
+    ? `Dumped with mysqld ${version} from a clone of the data.`
+    : `Verified by starting mysqld ${version} on the data.`;
+  const message =
+    method === "snapshot"
+      ? `Created VolumeSnapshot ${status.snapshot ?? ""} of ${status.source ?? ""}${took}. ${detail}`
+      : `Backed up ${size} to ${status.location ?? ""}${took}. ${detail}${describeFallback(status)}`;
+  return {
+    ...status,
+    phase: "Succeeded",
+    ...(gtids !== undefined && gtids.length <= MAX_GTID_SET_LENGTH && { gtid: gtids }),
+    version: version.slice(0, 64),
+    dataSize: formatQuantity(dataBytes),
+    verified: !isDump,
+    // The storage provider does not report how much space a snapshot uses.
+    ...(method !== "snapshot" && { size }),
+    endTime: formatRfc3339(ended),
+    observedGeneration: backup.metadata.generation,
+    conditions: buildFinalConditions(status, [HEALTHY_REASON, HEALTHY_REASON], message, now),
+  };
+}
+
+const describeFallback = ({ noSnapshot }: MySQLBackupStatus): string =>
+  noSnapshot === undefined ? "" : ` Used method clone instead of snapshot: ${noSnapshot}`;
+
+export function buildFailedBackupStatus(
+  backup: MySQLBackup,
+  { why, message }: { readonly why: BackupFailureReason; readonly message: string },
+  now: Date,
+): MySQLBackupStatus {
+  const { progress: _over, ...status } = backup.status ?? {};
+  return {
+    ...status,
+    phase: "Failed",
+    endTime: formatRfc3339(now),
+    observedGeneration: backup.metadata.generation,
+    conditions: buildFinalConditions(status, ["NotDone", why], message, now),
+  };
+}
+
+/**
+ * Reports that a deleted backup's data could not be removed. Failed stays False, because the backup itself
+ * did not fail.
+ */
+export function buildBackupDeletionErrorStatus(
+  { status = {} }: MySQLBackup,
+  { message, retryAt }: { readonly message: string; readonly retryAt?: string },
+  now: Date,
+): MySQLBackupStatus {
+  const conditions = mergeConditions(
+    status,
+    [{ type: "Failed", status: "False", reason: "Error", message }],
+    now,
+  );
+  return { ...status, ...(retryAt !== undefined && { retryAt }), conditions };
+}
+
+const RETRY_BACKOFF = { initialMs: 30_000, maxMs: 30 * 60_000 };
+
+/** Resets a failed backup to not started, so that the next attempt gets its own path. */
+export function buildBackupRetryStatus(backup: MySQLBackup, message: string, now: Date): MySQLBackupStatus {
+  const before = backup.status ?? {};
+  const { progress, path, location, source, store, snapshot, startTime, failures = 0, ...status } = before;
+  const retryAt = formatRfc3339(new Date(now.getTime() + computeBackoffMs(RETRY_BACKOFF, failures)));
+  const error = `Attempt ${failures + 1} failed: ${ensureFullStop(message)}`;
+  const queued = buildInProgressConditions(
+    status,
+    { reason: "Queued", message: `${error} Retrying at ${retryAt}.` },
+    now,
+  );
+  return {
+    ...status,
+    phase: "Pending",
+    failures: failures + 1,
+    retryAt,
+    observedGeneration: backup.metadata.generation,
+    conditions: mergeConditions({ conditions: queued }, [buildAttemptErrorCondition(error)], now),
+  };
+}
+
+/** Returns whether the backup's next attempt is not due yet. */
+export const isBackupAwaitingRetry = ({ status }: Pick<MySQLBackup, "status">, now: Date): boolean =>
+  !isBackupInProgress({ status }) && now.getTime() < Date.parse(status?.retryAt ?? "");
+
+function describeDuration({ startTime }: MySQLBackupStatus, ended: Date): string {
+  const seconds = Math.round((ended.getTime() - Date.parse(startTime ?? "")) / 1_000);
+  return Number.isNaN(seconds) ? "" : ` in ${formatDuration(1_000 * Math.max(1, seconds))}`;
+}
+
+/** A wait is repeated in the Failed condition, because that is where users look for problems. */
+function buildInProgressConditions(
+  status: MySQLBackupStatus,
+  { reason, message }: { readonly reason: ConditionReason; readonly message: string },
+  now: Date,
+): MySQLBackupStatus["conditions"] {
+  return mergeConditions(
+    status,
+    [
+      { type: "Complete", status: "False", reason, message },
+      findAttemptErrorCondition(status) ??
+        (reason === "Running"
+          ? { type: "Failed", status: "False", reason: HEALTHY_REASON, message: "No errors." }
+          : { type: "Failed", status: "False", reason, message }),
+    ],
+    now,
+  );
+}
+
+function buildFinalConditions(
+  status: MySQLBackupStatus,
+  [complete, failure]: readonly [ConditionReason, ConditionReason],
+  message: string,
+  now: Date,
+): MySQLBackupStatus["conditions"] {
+  const isDone = complete === HEALTHY_REASON;
+  return mergeConditions(
+    status,
+    [
+      { type: "Complete", status: isDone ? "True" : "False", reason: complete, message },
+      { type: "Failed", status: isDone ? "False" : "True", reason: failure, message },
+    ],
+    now,
+  );
+}
+
+function mergeConditions(
+  { conditions = [] }: MySQLBackupStatus,
+  all: readonly ObservedCondition[],
+  now: Date,
+): MySQLBackupStatus["conditions"] {
+  const short = all.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) }));
+  const known = conditions as readonly StatusCondition[];
+  return short.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), known);
+}

@@ -1,0 +1,75 @@
+/** Tests the periodic health check of MySQLBackupStores. */
+import { beforeEach, expect, test } from "vitest";
+import type { MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
+import { BackupTestHarness } from "../../../test/kit/controller/backupHarness";
+
+const JOB = "main-abcdef01-1";
+let w: BackupTestHarness;
+beforeEach(async () => {
+  w = new BackupTestHarness();
+  w.kube.put({
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackupStore",
+    metadata: { name: "main", namespace: "platform", uid: "abcdef01-2", generation: 1 },
+    spec: { s3: { bucket: "all", prefix: "prod" }, secretName: "keys", allowedNamespaces: ["*"] },
+  } as never);
+  await w.sweep();
+});
+const status = () => (w.kube.find("MySQLBackupStore platform/main") as unknown as MySQLBackupStore).status;
+
+test("counts a store's backups and size with a Job", async () => {
+  expect(status()).toMatchObject({ phase: "Checking", location: "s3://all/prod" });
+  expect(w.getJobConfig(w.jobs()[0])).toEqual({
+    store: { kind: "s3", bucket: "all", prefix: "prod", credentials: "/etc/porpoise/store" },
+  });
+  w.startJobs();
+  w.finishJob(JOB, { backups: 12, bytes: 120 * 2 ** 30 });
+  await w.sweep();
+  expect(status()).toMatchObject({ phase: "Ready", backups: 12, size: "120Gi" });
+  expect(status()?.conditions).toMatchObject([
+    { type: "Ready", status: "True", message: "s3://all/prod contains 12 backups and uses 120Gi in total." },
+  ]);
+  expect(w.jobs()).toEqual([]);
+});
+
+test("reports why a store is unreachable and checks again after five minutes", async () => {
+  w.startJobs();
+  w.finishJob(JOB, { error: "no bucket all." }, 1);
+  await w.sweep();
+  expect(status()).toMatchObject({
+    phase: "Unreachable",
+    conditions: [{ message: "Failed to check s3://all/prod: no bucket all." }],
+  });
+  await w.sweep();
+  expect(w.jobs()).toEqual([]);
+  w.nowMs += 300_000;
+  await w.sweep();
+  expect(w.jobs()).toHaveLength(1);
+  expect(status()?.phase).toBe("Unreachable");
+});
+
+test("keeps the blocker that release 0.3.0 recorded when the check times out", async () => {
+  const message = "Waits for Kubernetes to make its pod: violates PodSecurity.";
+  const conditions = [{ type: "Ready", status: "Unknown", reason: "Checking", message }];
+  w.kube.put({
+    ...w.kube.find("MySQLBackupStore platform/main"),
+    status: { ...status(), conditions },
+  } as never);
+  const timedOut = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
+  w.kube.put({ ...w.jobs()[0], status: { conditions: timedOut } } as never);
+  await w.sweep();
+  expect(status()?.conditions?.[0]?.message).toContain(`exceeded its deadline. Last status: ${message}`);
+});
+
+test("does not recheck a healthy store within an hour unless its spec changes", async () => {
+  w.startJobs();
+  w.finishJob(JOB, { backups: 1, bytes: 0 });
+  await w.sweep();
+  w.nowMs += 1_800_000;
+  await w.sweep();
+  expect(w.jobs()).toEqual([]);
+  const stored = w.kube.find("MySQLBackupStore platform/main")!;
+  w.kube.put({ ...stored, metadata: { ...stored.metadata, generation: 2 } });
+  await w.sweep();
+  expect(w.jobs().map(({ metadata }) => metadata.name)).toEqual(["main-abcdef01-2"]);
+});

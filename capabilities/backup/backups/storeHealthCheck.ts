@@ -1,0 +1,171 @@
+/** Runs a small Job every hour to check that each MySQLBackupStore is reachable and to count its backups. */
+import type { StoreListResult, StoreJobConfig } from "../../../api/wire/backups";
+import {
+  HEALTHY_REASON,
+  setCondition,
+  type StatusCondition,
+  type ObservedCondition,
+} from "../../../api/kinds/conditions";
+import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
+import {
+  MYSQLBACKUPSTORE_KIND,
+  type MySQLBackupStore,
+  type MySQLBackupStoreStatus,
+} from "../../../api/kinds/mysqlbackupstore";
+import { formatQuantity } from "../../../api/kinds/quantity";
+import { formatStoreUrl } from "../../../api/kinds/storeLocation";
+import { formatCount } from "../../../lib/formatCount";
+import type { ControllerSettings } from "../../core/cluster/settings";
+import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { computeMergePatch } from "../../../lib/kube/patch";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
+import type {
+  ObjectControllerDefinition,
+  ObjectControllerDependencies,
+} from "../../core/records/objectController";
+import type { ReconcileResult } from "../../core/run/queue";
+import { buildJobName, buildStoreOnlyJob, type BackupJobInput } from "../jobs/jobs";
+import { ensureJob, describeJobRejection, readJob, removeJob } from "../jobs/launch";
+import { observeJob } from "../jobs/observe";
+import { buildStoreConfig, addStoreNodeConstraint } from "../jobs/stores";
+import type { BackupJobState } from "../jobs/jobState";
+
+type Store = MySQLBackupStore & KubeObject;
+type StoreUsage = Exclude<StoreListResult, { readonly error: string }>;
+
+const HOUR_MS = 3_600_000;
+/** An unreachable store is checked again sooner. */
+const RETRY_INTERVAL_MS = 300_000;
+const POLL_INTERVAL_MS = 3_000;
+/** Listing millions of objects takes minutes. */
+const DEADLINE_SECONDS = 900;
+
+export const defineStoreHealthCheckLoop = (
+  ports: ObjectControllerDependencies,
+  settings: ControllerSettings,
+): ObjectControllerDefinition<Store> => ({
+  kind: MYSQLBACKUPSTORE_KIND,
+  trim: withoutThirdPartyMetadata,
+  isDue: isStoreCheckDue,
+  run: async (store, now) =>
+    isStoreCheckDue(store, now) ? checkStore(ports, settings, store, now) : undefined,
+});
+
+/** A check is due when the store has changed or the last check is too old. */
+export function isStoreCheckDue({ metadata, status }: Store, now: Date): boolean {
+  if (metadata.deletionTimestamp !== undefined) return false;
+  const { phase, checkedAt = "", observedGeneration } = status ?? {};
+  if (phase === undefined || phase === "Checking" || observedGeneration !== metadata.generation) return true;
+  const ageMs = now.getTime() - (Date.parse(checkedAt) || 0);
+  return ageMs >= (phase === "Ready" ? HOUR_MS : RETRY_INTERVAL_MS);
+}
+
+async function checkStore(
+  { kube }: ObjectControllerDependencies,
+  settings: ControllerSettings,
+  store: Store,
+  now: Date,
+): Promise<ReconcileResult | undefined> {
+  const { metadata, spec, apiVersion, kind } = store;
+  const { allowedNamespaces: _allowed, ...place } = spec;
+  const config: StoreJobConfig = { store: buildStoreConfig(place) };
+  const input: BackupJobInput = {
+    // Each generation of the spec gets its own Job.
+    name: `${buildJobName(metadata)}-${metadata.generation ?? 1}`,
+    namespace: metadata.namespace,
+    labels: { [LABEL.managedBy]: MANAGER_NAME, [LABEL.component]: "survey" },
+    owner: { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" },
+    command: "list",
+    config,
+    deadlineSeconds: DEADLINE_SECONDS,
+    store: await addStoreNodeConstraint(kube, { place }, metadata.namespace),
+  };
+  const seen = await runCheckJob({ kube, settings, now }, input);
+  const status = buildBackupStoreStatus(store, seen, now);
+  const patch = computeMergePatch(store.status, status);
+  if (patch) await kube.patchStatus(toObjectRef(store), patch);
+  if (seen.is !== "done" && seen.is !== "failed") return { requeueAfterMs: POLL_INTERVAL_MS };
+  await removeJob(kube, input);
+  return undefined;
+}
+
+async function runCheckJob(
+  {
+    kube,
+    settings,
+    now,
+  }: Pick<ObjectControllerDependencies, "kube"> & {
+    readonly settings: ControllerSettings;
+    readonly now: Date;
+  },
+  input: BackupJobInput,
+): Promise<BackupJobState<StoreUsage>> {
+  try {
+    const job =
+      (await readJob(kube, input)) ?? (await ensureJob(kube, buildStoreOnlyJob(input, settings), input));
+    return (await observeJob<StoreUsage>(kube, job, { at: input, now })).seen;
+  } catch (error) {
+    const why = describeJobRejection(error);
+    if (why === undefined) throw error;
+    return { is: "waiting", why, isHindered: true };
+  }
+}
+
+/** The previous counts remain in the status until a check replaces them. Pure. */
+export function buildBackupStoreStatus(
+  { metadata, spec, status = {} }: Store,
+  seen: BackupJobState<StoreUsage>,
+  now: Date,
+): MySQLBackupStoreStatus {
+  const location = formatStoreUrl(spec);
+  const known = { ...status, location, observedGeneration: metadata.generation };
+  const withReadyCondition = (condition: Pick<ObservedCondition, "status" | "reason" | "message">) => ({
+    conditions: setCondition(
+      (status.conditions ?? []) as readonly StatusCondition[],
+      { type: "Ready", ...condition, message: condition.message.slice(0, 4_000) },
+      formatRfc3339(now),
+    ),
+  });
+  if (seen.is === "done") {
+    const { backups, bytes } = seen.result;
+    const size = formatQuantity(bytes);
+    const message = `${location} contains ${formatCount(backups, "backup")} and uses ${size} in total.`;
+    return {
+      ...known,
+      phase: "Ready",
+      backups,
+      size,
+      checkedAt: formatRfc3339(now),
+      ...withReadyCondition({ status: "True", reason: HEALTHY_REASON, message }),
+    };
+  }
+  if (seen.is === "failed") {
+    const detail = seen.reason === "DeadlineExceeded" ? describeLastCheckStatus(status) : "";
+    const message = `Failed to check ${location}: ${seen.why}${detail}`;
+    return {
+      ...known,
+      phase: "Unreachable",
+      checkedAt: formatRfc3339(now),
+      ...withReadyCondition({ status: "False", reason: "Unreachable", message }),
+    };
+  }
+  // The previous result remains valid while the store is checked again.
+  const isKnown = status.phase !== undefined && status.observedGeneration === metadata.generation;
+  const isHindered = seen.is === "waiting" && seen.isHindered;
+  if (isKnown && !isHindered) return status;
+  const message = seen.is === "waiting" ? `Waiting for ${seen.why}.` : "Checking the store.";
+  return {
+    ...known,
+    phase: "Checking",
+    ...withReadyCondition({ status: "Unknown", reason: "Checking", message }),
+  };
+}
+
+/**
+ * Kubernetes deletes the pod of a timed-out Job, so only the stored condition still shows what blocked it.
+ */
+const describeLastCheckStatus = ({ conditions = [] }: MySQLBackupStoreStatus): string => {
+  const ready = conditions.find(({ type }) => type === "Ready");
+  return ready?.reason === "Checking" ? ` Last status: ${ready.message}` : "";
+};

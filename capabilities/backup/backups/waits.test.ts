@@ -1,0 +1,319 @@
+/**
+ * A blocked backup, schedule or store must report an actionable cause in its own status within 30 seconds,
+ * and no condition may claim that there are no errors.
+ */
+import { beforeEach, describe, expect, test } from "vitest";
+import type { MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
+import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
+import type { MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
+import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { KubeError } from "../../../lib/kube/port";
+
+let w: BackupTestHarness;
+beforeEach(async () => {
+  w = new BackupTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+});
+
+type Arrange = () => void;
+const spec = (change: object) => () => w.applySpec({ backup: SAMPLE_BACKUP_STORES, ...change });
+const shared = (own: object) => () => {
+  const ref = { name: "shared", namespace: "platform" };
+  w.applySpec({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
+  const kind = { apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore" };
+  w.kube.put({
+    ...kind,
+    metadata: ref,
+    spec: { gcs: { bucket: "all" }, secretName: "keys", ...own },
+  } as never);
+};
+const member = (name: string, change: object): void =>
+  void w.agents.members.set(name, { ...w.agents.members.get(name)!, ...change });
+/** Makes the API server reject Jobs. */
+const refusesJobs = (why: string) => () => {
+  const create = w.kube.create.bind(w.kube);
+  w.kube.create = async (object) => {
+    if (object.kind === "Job") throw new KubeError(403, "create Job", why);
+    return create(object);
+  };
+};
+/** The event that the simulated Kubernetes emits about the backup's Job or pod. */
+let pendingEvent: { kind: "Job" | "Pod"; reason: string; message: string } | undefined;
+const queueEvent = (kind: "Job" | "Pod", reason: string, message: string) => () =>
+  void (pendingEvent = { kind, reason, message });
+
+function simulateKubernetes(): void {
+  if (!pendingEvent) return;
+  const [job] = w.jobs();
+  if (!job) return;
+  const waits = [
+    { type: "PodScheduled", status: "False", message: "waiting for ephemeral volume controller" },
+  ];
+  w.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
+  if (pendingEvent.kind === "Pod") w.startJobs({ phase: "Pending", conditions: waits });
+  const pod = w.findJobPod(job.metadata.name);
+  if (pod) w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
+  const event = {
+    type: "Warning",
+    involvedObject: { uid: pendingEvent.kind === "Pod" ? "pod-1" : "job-1" },
+    ...pendingEvent,
+  };
+  const at = { lastTimestamp: new Date(w.nowMs).toISOString() };
+  w.kube.put({
+    ...event,
+    ...at,
+    apiVersion: "v1",
+    kind: "Event",
+    metadata: { name: "e", namespace: "retail" },
+  });
+}
+
+describe("a blocked MySQLBackup", () => {
+  beforeEach(() => void (pendingEvent = undefined));
+  const noSetup = (): void => undefined;
+
+  test.each<[string, Arrange, Omit<Partial<MySQLBackupSpec>, "cluster">, RegExp]>([
+    ["an unknown store", noSetup, { store: "away" }, /^store away to be added to spec\.backup\.stores\.$/],
+    ["a cluster without stores", spec({ backup: {} }), {}, /^a store to be added to spec\.backup\.stores\.$/],
+    [
+      "a MySQLBackupStore that does not allow the namespace",
+      shared({}),
+      {},
+      /^MySQLBackupStore platform\/shared to allow namespace retail in spec\.allowedNamespaces\.$/,
+    ],
+    [
+      "a missing Secret of a store in another namespace",
+      shared({ allowedNamespaces: ["*"] }),
+      {},
+      /^the backup store's Secret platform\/keys, which does not exist\.$/,
+    ],
+    ["a cluster that is paused", spec({ paused: true }), {}, /^cluster shop to be unpaused\.$/],
+    ["a cluster that is stopped", spec({ stopped: true }), {}, /^cluster shop to be started\.$/],
+    ["a member that does not exist", noSetup, { from: 7 }, /^shop-7, which does not exist\.$/],
+    [
+      "lagging replicas",
+      () => ["shop-1", "shop-2"].forEach((name) => member(name, { lagMs: 900_000 })),
+      {},
+      /^a healthy replica \(shop-1 is lagging; shop-2 is lagging\)\. To back up the primary instead, use spec\.from: primary\.$/,
+    ],
+    [
+      "a member that is cloning",
+      () => member("shop-2", { mysqld: "cloning" }),
+      {},
+      /^shop-2 to finish cloning\.$/,
+    ],
+    [
+      "an exceeded Job quota",
+      refusesJobs("exceeded quota: jobs"),
+      {},
+      /^Kubernetes to accept the Job: create Job: exceeded quota: jobs\.$/,
+    ],
+    [
+      "a rejected pod",
+      queueEvent("Job", "FailedCreate", "Error creating: violates PodSecurity"),
+      {},
+      /^Kubernetes to create the Job's pod: violates PodSecurity\. Change the namespace's Pod Security level/,
+    ],
+    [
+      "a rejected volume",
+      queueEvent(
+        "Pod",
+        "FailedBinding",
+        "maximum storage usage per PersistentVolumeClaim is 11Gi, but request is 12Gi",
+      ),
+      {},
+      /^pod \S+ to start: maximum storage usage per PersistentVolumeClaim is 11Gi, but request is 12Gi\. Raise the limit\.$/,
+    ],
+  ])("reports %s", async (_, arrange, own, waitsFor) => {
+    arrange();
+    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    arrange();
+    w.createBackup("nightly", own);
+    w.createBackup("second", own);
+    await w.run();
+    simulateKubernetes();
+    w.nowMs += 10_000;
+    await w.run();
+    const conditions = w.backup("nightly")?.status?.conditions ?? [];
+    const said = conditions.map(({ type, status, message }) => [
+      type,
+      status,
+      message.replace(/^Waiting for /, ""),
+    ]);
+    expect(w.backup("nightly")?.status?.phase).toBe("Pending");
+    expect(said).toEqual([
+      ["Complete", "False", expect.stringMatching(waitsFor)],
+      ["Failed", "False", expect.stringMatching(waitsFor)],
+    ]);
+    // A backup that is queued behind it reports the same cause.
+    const [words = ""] =
+      /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waiting for (pod \S+ to start: )?/, "") ?? "") ?? [];
+    expect(w.describeBackup("second")).toContain(words);
+  });
+
+  test("reports a cluster that does not exist", async () => {
+    w.kube.objects.delete("MySQLCluster retail/shop");
+    w.createBackup("nightly");
+    await w.run();
+    expect(w.describeBackup("nightly")).toBe("Pending: Waiting for cluster shop, which does not exist.");
+  });
+
+  test("emits one warning when only the numbers in the cause change", async () => {
+    queueEvent("Job", "FailedCreate", "Error creating: exceeded quota: q, used: pods=5")();
+    w.createBackup("nightly");
+    await w.run();
+    for (const count of [5, 6, 7]) {
+      pendingEvent = { ...pendingEvent!, message: `Error creating: exceeded quota: q, used: pods=${count}` };
+      simulateKubernetes();
+      w.nowMs += 10_000;
+      await w.run();
+    }
+    expect(w.events("Refused")).toEqual([
+      "Waiting for Kubernetes to create the Job's pod: exceeded quota: q, used: pods=5. Raise the limit.",
+    ]);
+  });
+
+  test("recreates its Job when scratch.size changes", async () => {
+    const size = () =>
+      w.jobs()[0]?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral
+        ?.volumeClaimTemplate?.spec.resources?.requests?.["storage"];
+    queueEvent("Pod", "FailedBinding", "but request is 12Gi")();
+    w.createBackup("nightly");
+    await w.run();
+    const path = w.backup("nightly")?.status?.path;
+    simulateKubernetes();
+    w.nowMs += 10_000;
+    await w.run();
+    const before = size();
+    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, scratch: { size: "5Gi" } } });
+    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    await w.run();
+    expect([before, size(), w.backup("nightly")?.status?.path]).toEqual(["12Gi", "5Gi", path]);
+  });
+
+  test("uses a scratch StorageClass that deletes volumes even when the data volumes are retained", async () => {
+    const storageClass = (name: string, reclaimPolicy: string) =>
+      w.kube.put({
+        apiVersion: "storage.k8s.io/v1",
+        kind: "StorageClass",
+        metadata: { name },
+        provisioner: "ebs.csi.aws.com",
+        reclaimPolicy,
+      });
+    storageClass("keep", "Retain");
+    storageClass("gp3", "Delete");
+    w.applySpec({ backup: SAMPLE_BACKUP_STORES, storage: { storageClass: "keep" } });
+    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    w.createBackup("nightly");
+    await w.run();
+    const { volumes = [] } = w.jobs()[0]?.spec?.template.spec ?? {};
+    const [scratch] = volumes.flatMap(({ ephemeral }) => ephemeral?.volumeClaimTemplate?.spec ?? []);
+    expect(scratch?.storageClassName).toBe("gp3");
+  });
+
+  test("waits up to a minute for a newly started member to measure its data size", async () => {
+    const disk = { freeBytes: 2 ** 30, totalBytes: 100 * 2 ** 30 };
+    for (const name of ["shop-1", "shop-2"]) member(name, { disk });
+    w.createBackup("nightly");
+    await w.run();
+    expect(w.describeBackup("nightly")).toBe("Pending: Waiting for shop-1 to measure its data size.");
+    w.nowMs += 60_000;
+    await w.run();
+    expect(w.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1/);
+  });
+});
+
+describe("a MySQLBackupStore", () => {
+  const status = () => (w.kube.find("MySQLBackupStore retail/main") as unknown as MySQLBackupStore).status;
+  const make = (): void =>
+    w.kube.put({
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackupStore",
+      spec: { gcs: { bucket: "all" } },
+      metadata: { name: "main", namespace: "retail", uid: "abcdef01-2", generation: 1 },
+    });
+
+  test("reports a rejected Job", async () => {
+    refusesJobs("exceeded quota: jobs")();
+    make();
+    await w.sweep();
+    expect(status()?.conditions?.[0]?.message).toBe(
+      "Waiting for Kubernetes to accept the Job: create Job: exceeded quota: jobs.",
+    );
+  });
+
+  test("reports a rejected pod, and keeps that cause when the Job times out", async () => {
+    make();
+    await w.sweep();
+    queueEvent("Job", "FailedCreate", "Error creating: violates PodSecurity")();
+    simulateKubernetes();
+    w.nowMs += 10_000;
+    await w.sweep();
+    const why = "Waiting for Kubernetes to create the Job's pod: violates PodSecurity";
+    expect(status()?.conditions?.[0]?.message).toContain(why);
+    const conditions = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
+    w.kube.put({ ...w.jobs()[0], status: { conditions } } as never);
+    await w.sweep();
+    expect(status()).toMatchObject({ phase: "Unreachable" });
+    expect(status()?.conditions?.[0]?.message).toContain(
+      `gs://all: The Job exceeded its deadline. Last status: ${why}`,
+    );
+  });
+});
+
+describe("a MySQLBackupSchedule", () => {
+  const readyMessage = () => {
+    const { status } = w.kube.find("MySQLBackupSchedule retail/hourly") as unknown as MySQLBackupSchedule;
+    return status?.conditions?.find(({ type }) => type === "Ready")?.message;
+  };
+  const schedule = (spec: object = {}): void =>
+    w.kube.put({
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackupSchedule",
+      metadata: { name: "hourly", namespace: "retail", uid: "s", generation: 1 },
+      spec: { cluster: "shop", schedule: "0 * * * *", ...spec },
+    });
+  /** Advances to the next full hour and runs the schedule. */
+  const anHourLater = async (): Promise<void> => {
+    w.nowMs = Math.ceil(w.nowMs / 3_600_000) * 3_600_000;
+    await w.sweep();
+  };
+
+  test.each([
+    [
+      "an invalid cron expression",
+      { schedule: "0 25 * * *" },
+      /^spec\.schedule: Invalid value for hour: 25; got/,
+    ],
+    ["a cron expression that never matches", { schedule: "0 0 31 6 *" }, /never matches a date/],
+    ["that it is suspended", { suspend: true }, /Set spec\.suspend: false to resume/],
+  ])("reports %s", async (_, spec, words) => {
+    schedule(spec);
+    await w.sweep();
+    expect(readyMessage()).toMatch(words);
+  });
+
+  test("reports a run skipped because of a blocked backup, and later that backup's failure", async () => {
+    schedule({ template: { store: "away", deadline: "2h" } });
+    await w.sweep();
+    await anHourLater();
+    const [first] = w.kube.all("MySQLBackup");
+    w.open.update(first as never);
+    await w.run();
+    await anHourLater();
+    expect(readyMessage()).toMatch(
+      /Skipped the backup scheduled for \S+: backup hourly-\d+ has not finished\.$/,
+    );
+    w.nowMs += 2 * 3_600_000;
+    const created = { creationTimestamp: "2026-11-21T13:00:00Z" };
+    const name = first?.metadata.name ?? "";
+    const metadata = { ...first?.metadata, name, ...created };
+    w.kube.put({ ...w.backup(name), metadata } as KubeObject);
+    await w.run();
+    await w.sweep();
+    expect(readyMessage()).toMatch(
+      /The latest backup, hourly-\d+, failed: The backup timed out before starting, while waiting for store away to be added to spec\.backup\.stores\.$/,
+    );
+  });
+});

@@ -1,0 +1,232 @@
+/**
+ * Bootstraps a cluster with data. Before any instance is created, a Job fills the first instance's data
+ * volume. That instance starts on the data, and the others clone it.
+ */
+import {
+  bootstrapsFromExternalServer,
+  bootstrapsWithData,
+  bootstrapsWithSql,
+} from "../../../api/kinds/bootstrap";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { listDeclaredMembers } from "../../../api/kinds/members";
+import { resourceNames } from "../../../api/kinds/names";
+import {
+  reconcileVolumeFill,
+  getVolumeFillJobRef,
+  getVolumeFillState,
+  getDataClaimRef,
+  type VolumeFillSource as VolumeFilling,
+  type VolumeFillTarget,
+} from "../jobs/fillVolume";
+import { describeJobRejection, removeJob } from "../jobs/launch";
+import { recordKubeEvents } from "../../../lib/kube/events";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { ensureFullStop } from "../jobs/progress";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import {
+  stalledCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+
+export interface BootstrapJobPlan extends VolumeFilling {
+  /** The prefix of an error message: `The restore failed`. */
+  readonly failed: string;
+  /** A failed Job is retried when this value changes. */
+  readonly version: string;
+  /** Every reconcile reads the Job's inputs, so a correction triggers a retry. */
+  readonly isSeen?: true;
+  /** Failures may be transient, so the Job is retried periodically. */
+  readonly isRepeated?: true;
+  /** Emitted once, before anything is created. */
+  readonly warning?: () => Promise<string | undefined>;
+}
+
+/** A wait with the reason BackupInProgress ends without user action, so it never stalls the cluster. */
+export type BootstrapPlanLookup =
+  | BootstrapJobPlan
+  | { readonly waitsFor: string; readonly reason?: "BackupInProgress" }
+  | { readonly failure: string };
+
+type FirstVolumeFacts = Partial<ObservedClusterState>;
+/** A finished Job is deleted after an hour (jobs.ts), and then a new one is created. */
+function describeRetry(job: string, { isSeen, isRepeated }: BootstrapJobPlan): string {
+  if (isSeen === true) return "Correct the SQL or the spec, and the Job will be retried within a minute.";
+  const when = isRepeated === true ? `within ${RETRY_INTERVAL_MS / 60_000} minutes` : "after an hour";
+  return `Retrying ${when}. To retry immediately, change the spec or delete Job ${job}.`;
+}
+
+const RETRY_INTERVAL_MS = 300_000;
+
+export const buildPeriodicRetryPolicy = ({
+  cluster,
+  now,
+}: ReconcileContext): Pick<BootstrapJobPlan, "version" | "isRepeated"> => ({
+  version: `${cluster.metadata.generation}-${Math.floor(now.getTime() / RETRY_INTERVAL_MS)}`,
+  isRepeated: true,
+});
+
+/** `purpose` names and labels the Job. `find` is called only until the volume is filled. */
+export async function bootstrapFirstVolume(
+  context: ReconcileContext,
+  purpose: string,
+  find: () => Promise<BootstrapPlanLookup>,
+): Promise<FirstVolumeFacts> {
+  const instance = getFirstInstanceName(context);
+  const ref = getDataClaimRef(context, instance);
+  const claim = await context.kube.get<KubeObject>(ref);
+  const volume = getVolumeFillState(claim);
+  if (volume === "filled")
+    return {
+      ...parseRestoreAnnotation(claim?.metadata.annotations?.[ANNOTATION.restoredData]),
+      bootstrapResult: {},
+    };
+  if (volume === "foreign") {
+    const what = `Volume ${ref.name} already exists and will not be overwritten.`;
+    return reportFailure(`${what} Delete it, or choose another name for the cluster.`);
+  }
+  const plan = await find();
+  if ("failure" in plan) return reportFailure(plan.failure);
+  if ("waitsFor" in plan) return reportWait(context, plan);
+  if (volume === "none") await warn(context, plan);
+  return runBootstrapJob(context, plan, { instance, purpose });
+}
+
+/** Objects can be applied in any order, so a missing one does not stall the cluster immediately. */
+const MISSING_OBJECT_GRACE_MS = 60_000;
+
+function reportWait(
+  { cluster, now }: ReconcileContext,
+  { waitsFor, reason }: Extract<BootstrapPlanLookup, { waitsFor: string }>,
+): FirstVolumeFacts {
+  const message = `Waiting for ${waitsFor}.`;
+  const sinceMs = Date.parse(cluster.metadata.creationTimestamp ?? "");
+  const isStuck = now.getTime() - sinceMs > MISSING_OBJECT_GRACE_MS && reason !== "BackupInProgress";
+  return { restoring: { message }, ...(isStuck && { firstDataWait: message }) };
+}
+
+/** A cluster must never start on a partly restored volume, even if the restore is removed from the spec. */
+export async function rejectPartlyRestoredVolume(context: ReconcileContext): Promise<FirstVolumeFacts> {
+  const ref = getDataClaimRef(context, getFirstInstanceName(context));
+  if (getVolumeFillState(await context.kube.get<KubeObject>(ref)) !== "begun") return {};
+  const { name } = context;
+  return reportFailure(
+    `Volume ${ref.name} contains an incomplete restore, but spec.bootstrap.restore was removed. Add the field again, or delete cluster ${name} and the volume.`,
+  );
+}
+
+async function warn(
+  { cluster, kube, log, now }: ReconcileContext,
+  { warning }: BootstrapJobPlan,
+): Promise<void> {
+  const message = await warning?.();
+  if (message === undefined) return;
+  await recordKubeEvents(
+    { kube, ...(log && { log }) },
+    cluster,
+    [{ reason: "BackupPassedOver", message }],
+    now,
+  );
+}
+
+/** The limit of `status.bootstrapError` in the CRD. */
+const MAX_ERROR_LENGTH = 3_000;
+
+async function runBootstrapJob(
+  context: ReconcileContext,
+  plan: BootstrapJobPlan,
+  { instance, purpose }: Pick<VolumeFillTarget, "instance" | "purpose">,
+): Promise<FirstVolumeFacts> {
+  const { cluster, kube, name } = context;
+  const { affinity } = cluster.spec.pod;
+  const { version } = plan;
+  const job = `${name}-${purpose}`;
+  const target: VolumeFillTarget = {
+    instance,
+    cluster,
+    purpose,
+    job,
+    version,
+    ...(affinity && { affinity }),
+  };
+  const progress = await reconcileVolumeFill(context, target, plan).catch((error: unknown) =>
+    reportRejectedJob(plan, error),
+  );
+  if (progress.is === "filled") return { bootstrapResult: {} };
+  if (progress.is === "under way")
+    return {
+      restoring: { message: progress.message },
+      ...(progress.isHindered && { firstDataWait: progress.message }),
+    };
+  const error = `${plan.failed}: ${progress.why}`.slice(0, MAX_ERROR_LENGTH);
+  const bootstrapResult = { error };
+  if (progress.version === version)
+    return {
+      ...reportFailure(`${ensureFullStop(error)} ${describeRetry(progress.job, plan)}`),
+      bootstrapResult,
+    };
+  await removeJob(kube, getVolumeFillJobRef(context, target));
+  return { restoring: { message: "Retrying the bootstrap Job." }, bootstrapResult };
+}
+
+/**
+ * Reports an error that the user can fix, such as a Job quota or a store's missing Secret. Rethrows other
+ * errors.
+ */
+function reportRejectedJob(
+  { doing }: BootstrapJobPlan,
+  error: unknown,
+): Awaited<ReturnType<typeof reconcileVolumeFill>> {
+  const why = describeJobRejection(error);
+  if (why === undefined) throw error;
+  return { is: "under way", message: `${doing}: waiting for ${why}.`, isHindered: true };
+}
+
+/** Recovers `status.restored` when the first primary opened before the controller could write it. */
+export async function readUnrecordedRestore(context: ReconcileContext): Promise<FirstVolumeFacts> {
+  const { restored, phase } = context.cluster.status ?? {};
+  if (restored !== undefined || (phase !== "Restoring" && phase !== "Creating")) return {};
+  const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, getFirstInstanceName(context)));
+  return parseRestoreAnnotation(claim?.metadata.annotations?.[ANNOTATION.restoredData]);
+}
+
+/** The annotation is read until the cluster has a primary. After that, the status keeps the value. */
+const parseRestoreAnnotation = (note: string | undefined): FirstVolumeFacts =>
+  note === undefined ? {} : { restored: JSON.parse(note) as ObservedClusterState["restored"] };
+
+/** The status keeps the error, because a retry replaces the Job and, for a snapshot, the volume too. */
+export function getBootstrapError({
+  cluster,
+  initialised,
+  observed,
+}: ClusterStatusContext): string | undefined {
+  if (initialised || !bootstrapsWithData(cluster.spec)) return undefined;
+  return observed.bootstrapResult ? observed.bootstrapResult.error : cluster.status?.bootstrapError;
+}
+
+/** Sets Stalled if the bootstrap has failed and no retry has succeeded yet, or if it needs user action. */
+export function buildBootstrapConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
+  const { spec } = facts.cluster;
+  const { restoring, firstDataWait } = facts.observed;
+  const reason =
+    bootstrapsWithSql(spec) || bootstrapsFromExternalServer(spec) ? "InitFailed" : "RestoreFailed";
+  if (restoring?.failure !== undefined) return [stalledCondition(reason, restoring.failure)];
+  if (firstDataWait !== undefined)
+    return [
+      stalledCondition(
+        reason,
+        `${firstDataWait} The bootstrap continues automatically once this is resolved.`,
+      ),
+    ];
+  const error = getBootstrapError(facts);
+  if (error === undefined) return [];
+  return [stalledCondition(reason, restoring ? `A retry is in progress after this error. ${error}` : error)];
+}
+
+const reportFailure = (failure: string): FirstVolumeFacts => ({ restoring: { message: failure, failure } });
+
+/** The first instance bootstraps the cluster. */
+const getFirstInstanceName = ({ cluster }: ReconcileContext): string =>
+  listDeclaredMembers(cluster).find(({ kind }) => kind === "voter")?.name ??
+  resourceNames.instance(cluster.metadata.name, 0);

@@ -1,0 +1,184 @@
+/**
+ * Bootstraps a cluster from SQL (spec.bootstrap.init). A Job runs the SQL before the first instance exists,
+ * so it runs once, no application sees a partial result, and a failure leaves nothing behind. Without SQL, no
+ * Job is needed.
+ */
+import type { V1Volume } from "@kubernetes/client-node";
+import type { InitJobConfig, InitSqlSource } from "../../../api/wire/backups";
+import { bootstrapsFromExternalServer, bootstrapsWithSql } from "../../../api/kinds/bootstrap";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../../api/kinds/names";
+import { replicatesFromExternalServer, formatExternalSourceName } from "../../../api/kinds/externalSource";
+import type { MigrationJobConfig } from "../../../api/wire/externalServer";
+import { POD_PATHS } from "../../../api/wire/paths";
+import { SECRET_FILE_MODE } from "../../core/cluster/pods/security";
+import { mountReadOnly, type PodVolumes } from "../../core/cluster/pods/volumes";
+import { decodeSecretValue } from "../../core/cluster/secrets";
+import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
+import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
+import { findClusterBackupStore } from "../jobs/restoreSource";
+import type { KubeObject, Secret } from "../../../lib/kube/objects";
+import type { Reconciler } from "../../core/run/reconciler";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import { resolveExternalSource } from "../../core/run/externalSource";
+import { bootstrapFirstVolume, type BootstrapPlanLookup } from "./firstVolume";
+import { selectSchemaAffectingOptions } from "./sqlOptions";
+
+const SQL_MOUNT_PATH = "/etc/porpoise/sql";
+
+/** Runs before the instances reconciler, as the bootstrap restore does. */
+export const bootstrapInitReconciler: Reconciler = {
+  name: "init",
+  rights: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION],
+  only: "running",
+  podsDependOnIt: true,
+  reconcile: reconcileBootstrapInit,
+};
+
+export async function reconcileBootstrapInit(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, initialised } = context;
+  const initSpec = cluster.spec.bootstrap?.init;
+  const isMigration = bootstrapsFromExternalServer(cluster.spec);
+  if (initialised || !(isMigration || bootstrapsWithSql(cluster.spec))) return {};
+  const { restoring, ...facts } = await bootstrapFirstVolume(context, "init", () =>
+    isMigration ? planMigration(context) : planSqlJob(context, initSpec ?? {}),
+  );
+  return restoring ? { ...facts, restoring: { ...restoring, isCreation: true } } : facts;
+}
+
+/** Plans the initial copy of an external server, which supplies the SQL statements. */
+async function planMigration(context: ReconcileContext): Promise<BootstrapPlanLookup> {
+  const { cluster, observed } = context;
+  const isOnce = !replicatesFromExternalServer(cluster.spec);
+  const source = (isOnce ? cluster.spec.bootstrap?.clone : cluster.spec.replicaOf) ?? {};
+  const found = await resolveExternalSource(context, source);
+  if ("waitsFor" in found) return found;
+  const config: MigrationJobConfig = {
+    ...found.config,
+    ...(isOnce && { isOnce }),
+    data: POD_PATHS.data,
+    options: selectSchemaAffectingOptions(observed.options ?? {}),
+  };
+  return {
+    command: "move-in",
+    config,
+    mark: "outside",
+    place: { place: {} },
+    secrets: found.volumes,
+    doing: `Copying the databases of ${formatExternalSourceName(source)}`,
+    failed: "The initial copy failed",
+    version: `${cluster.metadata.generation}-${found.version}`,
+  };
+}
+
+type InitSpec = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["init"]>;
+
+async function planSqlJob(context: ReconcileContext, initSpec: InitSpec): Promise<BootstrapPlanLookup> {
+  const { cluster, kube, namespace, name, observed } = context;
+  const sources = await findSources(context, initSpec);
+  if ("waitsFor" in sources) return sources;
+  const { place, found } = sources;
+  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.appSecret(name) };
+  const app = await kube.get<Secret>(ref);
+  const { charset, collation } = initSpec;
+  const config: InitJobConfig = {
+    ...(place && { store: buildStoreConfig(place.place) }),
+    data: POD_PATHS.data,
+    options: selectSchemaAffectingOptions(observed.options ?? {}),
+    // A Secret that the user created before the cluster may specify different names.
+    database: decodeSecretValue(app, "database"),
+    owner: decodeSecretValue(app, "username"),
+    ...(charset !== undefined && { charset }),
+    ...(collation !== undefined && { collation }),
+    sql: found.map(({ source }) => source),
+  };
+  const titles = found.map(({ source }) => source.title).join(", ");
+  return {
+    command: "init",
+    config,
+    mark: "sql",
+    place: place ?? { place: {} },
+    secrets: found.flatMap(({ mounted }) => mounted ?? []),
+    doing: titles === "" ? `Creating database ${config.database}` : `Running SQL from ${titles}`,
+    failed: "spec.bootstrap.init failed",
+    version: [cluster.metadata.generation, ...found.map(({ version }) => version)].join("-"),
+    ...(found.every(({ mounted }) => mounted) && { isSeen: true }),
+  };
+}
+
+interface ResolvedSql {
+  readonly source: InitSqlSource;
+  readonly mounted?: PodVolumes;
+  /**
+   * The source object's resourceVersion, so that an edit triggers a retry. A digest would let anyone who can
+   * read Jobs test guesses of passwords in the SQL.
+   */
+  readonly version: string;
+}
+
+type Sources = { readonly place?: ResolvedBackupStore; readonly found: readonly ResolvedSql[] };
+
+async function findSources(
+  context: ReconcileContext,
+  { sqlFrom = [] }: InitSpec,
+): Promise<Sources | { readonly waitsFor: string }> {
+  const { cluster, kube, namespace } = context;
+  const found: ResolvedSql[] = [];
+  let place: ResolvedBackupStore | undefined;
+  for (const [at, { store, path, ...named }] of sqlFrom.entries()) {
+    if (store === undefined) {
+      const one = await resolveSqlObject(context, { ...named, at });
+      if ("waitsFor" in one) return one;
+      found.push(one);
+      continue;
+    }
+    const own = findClusterBackupStore(cluster, store);
+    const there = "waitsFor" in own ? own : await resolveBackupStore(kube, own, namespace);
+    if ("waitsFor" in there) return there;
+    place = there;
+    found.push({ source: { title: `store ${store}`, ...(path !== undefined && { path }) }, version: "" });
+  }
+  return { found, ...(place && { place }) };
+}
+
+interface InitSource {
+  readonly configMap?: string;
+  readonly secret?: string;
+  readonly key?: string;
+  readonly at: number;
+}
+
+type WithData = KubeObject & {
+  readonly data?: Readonly<Record<string, string>>;
+  readonly binaryData?: Readonly<Record<string, string>>;
+};
+
+/** Looks up a ConfigMap or Secret in the cluster's namespace. */
+async function resolveSqlObject(
+  { kube, namespace }: ReconcileContext,
+  { configMap, secret = "", key, at }: InitSource,
+): Promise<ResolvedSql | { readonly waitsFor: string }> {
+  const [kind, name] = configMap === undefined ? ["Secret", secret] : ["ConfigMap", configMap];
+  const object = await kube.get<WithData>({ apiVersion: "v1", kind, namespace, name });
+  const title = `${kind} ${name}`;
+  if (!object) return { waitsFor: `${title}, which does not exist` };
+  const data = { ...object.data, ...object.binaryData };
+  if (key !== undefined && data[key] === undefined) return { waitsFor: `key ${key} in ${title}` };
+  if (Object.keys(data).length === 0) return { waitsFor: `a key in ${title}, which is empty` };
+  const items = key === undefined ? {} : { items: [{ key, path: key }] };
+  const volume: V1Volume = {
+    name: `sql-${at}`,
+    ...(configMap === undefined
+      ? { secret: { secretName: name, defaultMode: SECRET_FILE_MODE, ...items } }
+      : { configMap: { name, defaultMode: SECRET_FILE_MODE, ...items } }),
+  };
+  const folder = `${SQL_MOUNT_PATH}/${at}`;
+  return {
+    source: { title, folder, ...(configMap === undefined && { isSecret: true }) },
+    mounted: mountReadOnly(volume, folder),
+    version: object.metadata.resourceVersion ?? "",
+  };
+}

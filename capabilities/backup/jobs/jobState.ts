@@ -1,0 +1,115 @@
+/** Derives a Job's state and result from its Kubernetes objects. Pure. */
+import type { V1ContainerStatus } from "@kubernetes/client-node";
+import {
+  JOB_PROGRESS_SCHEMA,
+  JOB_PROGRESS_ANNOTATION,
+  type JobProgress,
+} from "../../../api/wire/jobProgress";
+import { parseWireMessageJson } from "../../../api/wire/schema";
+import type { Pod } from "../../../lib/kube/objects";
+import { describeJobBlocker } from "./podBlockers";
+import type { StoredKubeEvent } from "../../../lib/kube/events";
+import type { Job } from "./jobs";
+
+export type BackupJobState<Result> =
+  /** `why` is a `waitsFor` phrase. `isHindered` means that the blocker may not resolve automatically. */
+  | { readonly is: "waiting"; readonly why: string; readonly pod?: string; readonly isHindered?: true }
+  | { readonly is: "running"; readonly pod: string; readonly progress?: JobProgress }
+  | { readonly is: "done"; readonly result: Result }
+  | { readonly is: "failed"; readonly why: string; readonly reason?: "DeadlineExceeded" };
+
+export const findPodOwnedByJob = ({ metadata }: Job, pods: readonly Pod[]): Pod | undefined =>
+  pods.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
+
+/** `events` are the events about a waiting Job, which observe.ts reads. */
+export function deriveJobState<Result extends object>(
+  job: Job,
+  pods: readonly Pod[],
+  events: readonly StoredKubeEvent[] = [],
+): BackupJobState<Result> {
+  const pod = findPodOwnedByJob(job, pods);
+  if (!pod) return deriveStateWithoutPod(job, events);
+  const { name, deletionTimestamp } = pod.metadata;
+  const { phase, containerStatuses = [] } = pod.status ?? {};
+  const ended = containerStatuses.find((one) => one.name === "backup")?.state?.terminated;
+  if (ended) return parseResult(ended);
+  if (hasTimedOut(job)) return TIMED_OUT;
+  if (deletionTimestamp !== undefined) return { is: "failed", why: `Job pod ${name} was deleted.` };
+  if (phase === "Failed") return { is: "failed", why: describePodFailure(pod) };
+  if (phase === "Running") return buildRunningState(pod);
+  const why = describeJobBlocker(job, pod, events);
+  if (why !== undefined) return { is: "waiting", pod: name, why, isHindered: true };
+  return { is: "waiting", pod: name, why: `pod ${name} to start (see kubectl describe pod ${name})` };
+}
+
+function buildRunningState<Result>({ metadata: { name, annotations } }: Pod): BackupJobState<Result> {
+  const progress = parseProgress(annotations?.[JOB_PROGRESS_ANNOTATION]);
+  return { is: "running", pod: name, ...(progress && { progress }) };
+}
+
+/** Describes a pod that failed before backup.js could report a result. */
+function describePodFailure({ metadata, status }: Pod): string {
+  const { reason, message, initContainerStatuses = [] } = status ?? {};
+  const first = initContainerStatuses.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
+  if (first) return describeExit(first.state?.terminated);
+  const why = [reason, message].filter((one) => one !== undefined && one !== "").join(": ");
+  return `Job pod ${metadata.name} failed: ${why}.`;
+}
+
+/** Kubernetes has terminated the Job and its pod. */
+const TIMED_OUT = {
+  is: "failed",
+  reason: "DeadlineExceeded",
+  why: "The Job exceeded its deadline.",
+} as const;
+
+const findFailedCondition = ({ status }: Job) =>
+  status?.conditions?.find(({ type, status: is }) => type === "Failed" && is === "True");
+
+const hasTimedOut = (job: Job): boolean => findFailedCondition(job)?.reason === "DeadlineExceeded";
+
+function deriveStateWithoutPod<Result>(job: Job, events: readonly StoredKubeEvent[]): BackupJobState<Result> {
+  const { metadata, status } = job;
+  if (hasTimedOut(job)) return TIMED_OUT;
+  const failed = findFailedCondition(job);
+  // The Job had a pod, but the pod or its node was deleted.
+  if (failed || (status?.failed ?? 0) > 0)
+    return { is: "failed", why: `The pod of Job ${metadata.name} no longer exists.` };
+  const why = describeJobBlocker(job, undefined, events);
+  if (why !== undefined) return { is: "waiting", why, isHindered: true };
+  return {
+    is: "waiting",
+    why: `Kubernetes to create the Job's pod (see kubectl describe job ${metadata.name})`,
+  };
+}
+
+type Terminated = NonNullable<V1ContainerStatus["state"]>["terminated"];
+
+/** backup.js writes its result to the termination message. */
+function parseResult<Result extends object>(ended: NonNullable<Terminated>): BackupJobState<Result> {
+  const answer = tryParseObject(ended.message);
+  const error = answer && (answer as { readonly error?: unknown }).error;
+  if (typeof error === "string") return { is: "failed", why: error };
+  if (ended.exitCode !== 0 || !answer) return { is: "failed", why: describeExit(ended) };
+  return { is: "done", result: answer as Result };
+}
+
+function describeExit(ended: Terminated): string {
+  const why = ended?.reason === undefined ? "" : ` (${ended.reason})`;
+  const hint = ended?.reason === "OOMKilled" ? " It ran out of memory." : "";
+  return `The Job's container exited with code ${ended?.exitCode ?? "unknown"}${why} without reporting an error.${hint}`;
+}
+
+function tryParseObject(text: string | undefined): object | undefined {
+  try {
+    const value: unknown = JSON.parse(text ?? "");
+    return typeof value === "object" && value !== null ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function parseProgress(text: string | undefined): JobProgress | undefined {
+  const progress = parseWireMessageJson(JOB_PROGRESS_SCHEMA, text);
+  return typeof progress === "string" ? undefined : progress;
+}

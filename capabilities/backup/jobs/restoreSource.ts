@@ -1,0 +1,96 @@
+/** Resolves the backup to restore, from a MySQLBackup or from a path in one of the cluster's stores. */
+import { coversAllDatabases, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { API_VERSION } from "../../../api/kinds/names";
+import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
+import { resolveBackupStore, type ResolvedBackupStore } from "./stores";
+import { findReadyVolumeSnapshot, type ReadyVolumeSnapshot } from "./snapshots";
+
+/** Returns the named entry of spec.backup.stores, or the first entry if no name is given. */
+export function findClusterBackupStore(
+  { spec }: DefaultedCluster,
+  name: string | undefined,
+): ClusterStoreEntry | { readonly waitsFor: string } {
+  const stores = spec.backup?.stores ?? [];
+  const found = name === undefined ? stores[0] : stores.find((store) => store.name === name);
+  if (found) return found;
+  return {
+    waitsFor: `${name === undefined ? "a store" : `store ${name}`} to be added to spec.backup.stores`,
+  };
+}
+
+/** Returns the store as the cluster defined it when the backup started. */
+export const getRecordedBackupStore = ({ status }: MySQLBackup): ClusterStoreEntry =>
+  (status?.store ?? { name: "" }) as unknown as ClusterStoreEntry;
+
+/** Identifies a backup in a spec. */
+export interface BackupReference {
+  readonly backup?: string;
+  /** `store` and `path` identify a backup whose MySQLBackup no longer exists. */
+  readonly store?: string;
+  readonly path?: string;
+}
+
+export interface ResolvedRestoreSource {
+  readonly place: ResolvedBackupStore;
+  readonly path: string;
+  /** The VolumeSnapshot that holds the data. Absent if the data is in the store. */
+  readonly snapshot?: ReadyVolumeSnapshot;
+  /** The backup is a dump of selected databases. */
+  readonly isPartial?: true;
+}
+
+export type RestoreSourceLookup =
+  | ResolvedRestoreSource
+  | { readonly waitsFor: string; readonly reason?: "BackupInProgress" }
+  | { readonly failure: string };
+
+interface LookupScope {
+  readonly cluster: DefaultedCluster;
+  /** The namespace of the MySQLBackup. The Job runs in the cluster's namespace. */
+  readonly asking: string;
+}
+
+export async function resolveRestoreSource(
+  kube: Pick<KubeClient, "get">,
+  { backup, store, path = "" }: BackupReference,
+  { cluster, asking }: LookupScope,
+): Promise<RestoreSourceLookup> {
+  const { namespace } = cluster.metadata;
+  if (backup !== undefined)
+    return resolveFromBackupObject(kube, { namespace: asking, name: backup }, namespace);
+  const named = findClusterBackupStore(cluster, store);
+  const place = "waitsFor" in named ? named : await resolveBackupStore(kube, named, namespace);
+  return "waitsFor" in place ? place : { place, path };
+}
+
+async function resolveFromBackupObject(
+  kube: Pick<KubeClient, "get">,
+  named: { readonly namespace: string; readonly name: string },
+  home: string,
+): Promise<RestoreSourceLookup> {
+  const { name } = named;
+  const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, ...named };
+  const backup = await kube.get<MySQLBackup & KubeObject>(ref);
+  if (!backup) return { waitsFor: `MySQLBackup ${name}, which does not exist` };
+  const { clusterNamespace = named.namespace } = backup.spec;
+  // The backup's store refers to Secrets in its own cluster's namespace.
+  if (clusterNamespace !== home)
+    return {
+      failure: `MySQLBackup ${name} belongs to a cluster in namespace ${clusterNamespace}. Specify its store and path instead.`,
+    };
+  const { phase, path: own } = backup.status ?? {};
+  if (phase === "Failed")
+    return { failure: `MySQLBackup ${name} failed and cannot be restored. Choose another backup.` };
+  if (phase !== "Succeeded" || own === undefined)
+    return { waitsFor: `MySQLBackup ${name} to succeed`, reason: "BackupInProgress" };
+  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), home);
+  if ("waitsFor" in place) return place;
+  const taken = backup.status?.snapshot;
+  if (taken === undefined)
+    return { place, path: own, ...(!coversAllDatabases(backup) && { isPartial: true }) };
+  const snapshot = await findReadyVolumeSnapshot(kube, home, taken);
+  return "waitsFor" in snapshot ? snapshot : { place, path: own, snapshot };
+}

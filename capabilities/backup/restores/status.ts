@@ -1,0 +1,259 @@
+/** Builds MySQLRestore.status for each stage of an in-place restore. Pure. */
+import {
+  HEALTHY_REASON,
+  setCondition,
+  type StatusCondition,
+  type ObservedCondition,
+  type ConditionReason,
+} from "../../../api/kinds/conditions";
+import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";
+import { ensureFullStop } from "../jobs/progress";
+
+/** The limit in the CRD schema. */
+const MAX_MESSAGE_LENGTH = 4_000;
+
+export type RestoreFailureReason = "Refused" | "ClusterMissing" | "Error";
+
+const NO_ERROR: ObservedCondition = {
+  type: "Failed",
+  status: "False",
+  reason: HEALTHY_REASON,
+  message: "No errors.",
+};
+
+const withCondition = (
+  status: MySQLRestoreStatus,
+  condition: ObservedCondition,
+  now: Date,
+): MySQLRestoreStatus => ({
+  ...status,
+  conditions: mergeConditions(status, [condition], now),
+});
+
+/**
+ * Builds the status of an unfinished restore. With `isHeldUp`, the Failed condition repeats the message
+ * instead of reporting no errors.
+ */
+export function buildInProgressRestoreStatus(
+  { metadata, status = {} }: MySQLRestore,
+  {
+    reason,
+    message,
+    isHeldUp = false,
+  }: { readonly reason: ConditionReason; readonly message: string; readonly isHeldUp?: boolean },
+  now: Date,
+): MySQLRestoreStatus {
+  const all: readonly ObservedCondition[] = [
+    { type: "Complete", status: "False", reason, message },
+    findAttemptErrorCondition(status) ?? (isHeldUp ? { ...NO_ERROR, message } : NO_ERROR),
+  ];
+  return {
+    ...status,
+    observedGeneration: metadata.generation,
+    conditions: mergeConditions(status, all, now),
+  };
+}
+
+export function buildWaitingRestoreStatus(
+  restore: MySQLRestore,
+  waitsFor: string,
+  now: Date,
+): MySQLRestoreStatus {
+  const reason = restore.status?.startTime === undefined ? "Queued" : "Running";
+  const status = buildInProgressRestoreStatus(
+    restore,
+    { reason, message: ensureFullStop(`Waiting for ${waitsFor}`), isHeldUp: true },
+    now,
+  );
+  return { ...status, phase: status.phase ?? "Pending" };
+}
+
+/** A step has failed and will be retried. Its error stays visible until the step succeeds. */
+export const buildRestoreRetryStatus = (restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus =>
+  withCondition(
+    buildWaitingRestoreStatus(restore, `a retry after this error: ${why}`, now),
+    buildAttemptErrorCondition(ensureFullStop(why)),
+    now,
+  );
+
+/** This status is written before the Job is created. */
+export function buildStartedRestoreStatus(
+  restore: MySQLRestore,
+  { instance, origin }: { readonly instance: string; readonly origin: string },
+  now: Date,
+): MySQLRestoreStatus {
+  const message = `Preparing the restored data${origin} alongside the current data on ${instance}.`;
+  const status = buildInProgressRestoreStatus(restore, { reason: "Running", message }, now);
+  return { ...status, phase: "Preparing", instance, startTime: formatRfc3339(now) };
+}
+
+/** The restored data is complete but not in use yet. */
+export const buildPreparedRestoreStatus = (
+  status: MySQLRestoreStatus,
+  restoredTo: string,
+): MySQLRestoreStatus => ({
+  ...status,
+  restoredTo: restoredTo.slice(0, 1_024),
+});
+
+/** From this status on, only a member with the new `clusterId` may become the primary. */
+export function buildSwappingRestoreStatus(
+  restore: MySQLRestore,
+  { clusterId, failure }: { readonly clusterId: string; readonly failure?: string },
+  now: Date,
+): MySQLRestoreStatus {
+  const why = failure === undefined ? "" : ` ${failure}`;
+  const message = `Swapping the data. The cluster is unavailable until the swap completes.${why}`;
+  const status = buildInProgressRestoreStatus(restore, { reason: "Running", message }, now);
+  const swap = { clusterId, closedTime: formatRfc3339(now), ...(failure !== undefined && { failure }) };
+  return {
+    ...(failure === undefined
+      ? status
+      : withCondition(status, buildAttemptErrorCondition(ensureFullStop(failure)), now)),
+    phase: "Swapping",
+    swap,
+  };
+}
+
+/**
+ * This status is written before the swap request is sent, so that any controller knows that it may have
+ * arrived.
+ */
+export const buildSwapRequestedStatus = ({ status = {} }: MySQLRestore, now: Date): MySQLRestoreStatus => ({
+  ...status,
+  swap: { ...status.swap, orderedTime: status.swap?.orderedTime ?? formatRfc3339(now) },
+});
+
+/** The cluster resumes with its current data. The time of the attempt is kept to delay the next one. */
+export function buildSwapCancelledStatus(restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus {
+  const isRevert = restore.spec.conclude === "revert";
+  const message = `Cancelled the data swap: ${why}. The cluster continues with its current data. Retrying in one minute.`;
+  const status = buildInProgressRestoreStatus(
+    restore,
+    { reason: isRevert ? "AwaitingConclusion" : "Running", message },
+    now,
+  );
+  const { closedTime } = status.swap ?? {};
+  const swap = closedTime === undefined ? {} : { closedTime };
+  return {
+    ...withCondition(
+      status,
+      buildAttemptErrorCondition(`Cancelled the data swap: ${ensureFullStop(why)}`),
+      now,
+    ),
+    phase: isRevert ? "AwaitingConclusion" : "Preparing",
+    swap,
+  };
+}
+
+/** The message tells the user how to conclude the restore. */
+export function buildAwaitingConclusionStatus(
+  restore: MySQLRestore,
+  origin: string,
+  now: Date,
+): MySQLRestoreStatus {
+  const { restoredTo = "", instance = "" } = restore.status ?? {};
+  const back =
+    restore.spec.followed === true
+      ? ""
+      : '; "revert" switches back to it and discards all writes since the restore';
+  const message =
+    `The cluster is serving the restored data${origin} as of ${restoredTo}. Check the data, then set spec.conclude: ` +
+    `"accept" deletes the pre-restore data on ${instance}${back}.`;
+  const status = buildInProgressRestoreStatus(restore, { reason: "AwaitingConclusion", message }, now);
+  return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
+}
+
+/** This status is written before any object is created for the restore. */
+export function buildStartedDatabaseRestoreStatus(restore: MySQLRestore, now: Date): MySQLRestoreStatus {
+  const status = buildInProgressRestoreStatus(
+    restore,
+    { reason: "Running", message: "Loading the restored databases alongside the current ones." },
+    now,
+  );
+  return { ...status, phase: "Preparing", startTime: formatRfc3339(now) };
+}
+
+/** The databases cannot be restored. The restore fails once the partly loaded data is dropped. */
+export function buildAbandonedDatabaseRestoreStatus(
+  restore: MySQLRestore,
+  failure: string,
+  now: Date,
+): MySQLRestoreStatus {
+  const status = buildInProgressRestoreStatus(
+    restore,
+    { reason: "Running", message: `Cleaning up after the restore failed: ${ensureFullStop(failure)}` },
+    now,
+  );
+  return {
+    ...withCondition(status, buildAttemptErrorCondition(ensureFullStop(failure)), now),
+    phase: "Preparing",
+    swap: { failure: failure.slice(0, MAX_MESSAGE_LENGTH), closedTime: formatRfc3339(now) },
+  };
+}
+
+export interface DatabaseSwapSummary {
+  /** The result of `describeRestoreOrigin`. */
+  readonly origin: string;
+  readonly databases: string;
+  readonly former: string;
+  /** The objects that MySQL could not recreate. */
+  readonly refused: readonly string[];
+}
+
+export function buildSwappedDatabasesStatus(
+  restore: MySQLRestore,
+  { databases, former, refused, origin }: DatabaseSwapSummary,
+  now: Date,
+): MySQLRestoreStatus {
+  const broken = refused.length === 0 ? "" : ` MySQL could not recreate: ${refused.join("; ")}.`;
+  const message =
+    `Restored ${databases}${origin} as of ${restore.status?.restoredTo ?? ""}. Check the data, then set spec.conclude: "accept" deletes the ` +
+    `pre-restore data in ${former}; "revert" switches back to it and discards all writes to ${databases} since the restore.${broken}`;
+  const status = buildInProgressRestoreStatus(restore, { reason: "AwaitingConclusion", message }, now);
+  return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
+}
+
+export interface RestoreOutcome {
+  readonly phase: "Accepted" | "Reverted" | "Failed";
+  readonly why?: RestoreFailureReason;
+  /** A complete sentence. */
+  readonly message: string;
+}
+
+export function buildFinishedRestoreStatus(
+  { metadata, status = {} }: MySQLRestore,
+  { phase, why = "Error", message }: RestoreOutcome,
+  now: Date,
+): MySQLRestoreStatus {
+  const isDone = phase !== "Failed";
+  const all: readonly ObservedCondition[] = [
+    {
+      type: "Complete",
+      status: isDone ? "True" : "False",
+      reason: isDone ? HEALTHY_REASON : "NotDone",
+      message,
+    },
+    { type: "Failed", status: isDone ? "False" : "True", reason: isDone ? HEALTHY_REASON : why, message },
+  ];
+  const conditions = mergeConditions(status, all, now);
+  return {
+    ...status,
+    phase,
+    endTime: formatRfc3339(now),
+    observedGeneration: metadata.generation,
+    conditions,
+  };
+}
+
+function mergeConditions(
+  { conditions = [] }: MySQLRestoreStatus,
+  all: readonly ObservedCondition[],
+  now: Date,
+): MySQLRestoreStatus["conditions"] {
+  const short = all.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) }));
+  const known = conditions as readonly StatusCondition[];
+  return short.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), known);
+}

@@ -1,0 +1,74 @@
+/**
+ * Chooses the host name for the applications' Secrets. The default is Service `<c>`, which routes to the
+ * proxy if there is one, and otherwise to the primary. `<c>-primary` is used instead if an unrelated Service
+ * has the name `<c>`, or if the MySQL server certificate is valid only for `<c>-primary`.
+ */
+import { X509Certificate } from "node:crypto";
+import { LABEL } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import { findForeignObject } from "../../../lib/kube/foreign";
+import { buildClusterOwnerReference, type KubeObject, type Secret } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
+import type { DefaultedCluster } from "./cluster";
+import { decodeSecretValue } from "./secrets";
+import type { ControllerSettings } from "./settings";
+
+export interface ApplicationHosts {
+  readonly front: string;
+  readonly primary: string;
+  readonly replicas: string;
+}
+
+export function buildApplicationHosts(
+  name: string,
+  namespace: string,
+  { clusterDomain }: Pick<ControllerSettings, "clusterDomain">,
+): ApplicationHosts {
+  const host = (service: string): string => `${service}.${namespace}.svc.${clusterDomain}`;
+  return {
+    front: host(resourceNames.service(name)),
+    primary: host(resourceNames.primaryService(name)),
+    replicas: host(resourceNames.replicasService(name)),
+  };
+}
+
+/** Chooses the host that the PEM certificate is valid for. An unreadable certificate excludes neither. */
+export function selectHostByCertificate(
+  { front, primary }: Pick<ApplicationHosts, "front" | "primary">,
+  certificate: string,
+): string {
+  const isValidFor = (host: string): boolean => {
+    try {
+      return new X509Certificate(certificate).checkHost(host) !== undefined;
+    } catch {
+      return true;
+    }
+  };
+  return !isValidFor(front) && isValidFor(primary) ? primary : front;
+}
+
+interface ApplicationHostContext {
+  readonly kube: Pick<KubeClient, "get">;
+  readonly cluster: DefaultedCluster;
+  readonly name: string;
+  readonly namespace: string;
+  readonly settings: Pick<ControllerSettings, "clusterDomain">;
+  readonly secrets: ReadonlyMap<string, Secret>;
+}
+
+export async function readApplicationHost(context: ApplicationHostContext): Promise<string> {
+  const { kube, cluster, name, namespace, settings, secrets } = context;
+  const hosts = buildApplicationHosts(name, namespace, settings);
+  const service = resourceNames.service(name);
+  const stored = await kube.get<KubeObject>({ apiVersion: "v1", kind: "Service", namespace, name: service });
+  const ours = {
+    name: service,
+    labels: { [LABEL.cluster]: name },
+    ownerReferences: [buildClusterOwnerReference(cluster)],
+  };
+  if (findForeignObject(stored, { metadata: ours }, "no pod")) return hosts.primary;
+  return selectHostByCertificate(
+    hosts,
+    decodeSecretValue(secrets.get(resourceNames.tlsSecret(name)), "tls.crt"),
+  );
+}

@@ -1,0 +1,96 @@
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
+import type { MemberGroupName, MemberKind } from "../../../api/kinds/members";
+import type { PersistentApiRejection } from "../../../lib/kube/errors";
+import type { PodProblem } from "./podProblem";
+import type { PendingPodResize } from "./podResize";
+
+/** The state of one member in one reconcile, as reported by Kubernetes and by its agent. */
+export interface ObservedInstance {
+  readonly name: string;
+  /** False if the member is no longer in the spec, after a scale-in. */
+  readonly wanted: boolean;
+  /**
+   * The member is back in the spec, but its previous pod and volume are still being deleted. It is left out
+   * of the agents' intent until they are gone.
+   */
+  readonly leaving?: boolean;
+  readonly kind: MemberKind;
+  readonly group: MemberGroupName;
+  /** The StatefulSet's replica count when the reconcile started. Absent if there is no StatefulSet. */
+  readonly replicas?: number;
+  /** The MySQLBackup from which the volume is being populated. The member has no pod until that finishes. */
+  readonly fillsFrom?: string;
+  /** The desired state of the pod and mysqld. Absent if the member is no longer in the spec. */
+  readonly target?: {
+    readonly revision: string;
+    /** The MySQL image. */
+    readonly image?: string;
+    /** Absent on the witness. */
+    readonly options?: MyCnfOptions;
+    /**
+     * A restart requested by a MySQLOperation or kubectl. With `force`, it does not wait for all other
+     * members to be ready.
+     */
+    readonly restart?: { readonly why: string; readonly force: boolean };
+    /** Why CPU and memory could not be resized in place. */
+    readonly resizeFailed?: string;
+    /** A `waitsFor` phrase, set while the pod must be neither created nor restarted. */
+    readonly blockedBy?: string;
+    /** Set by `spec.readOnly`: as the primary, this member must reject client writes. */
+    readonly refusesWrites?: true;
+    /** Kubernetes has observed this revision of the StatefulSet, so a new pod will use it. */
+    readonly settled: boolean;
+  };
+  readonly pod?: {
+    readonly uid?: string;
+    readonly ip?: string;
+    readonly node?: string;
+    /** The node's zone, if Kubernetes labels pods with it. */
+    readonly zone?: string;
+    readonly phase?: string;
+    /** When the pod was created, and when it last became Ready (RFC 3339). */
+    readonly createdAt?: string;
+    readonly readySince?: string;
+    readonly terminating: boolean;
+    /** Why the pod is not running, such as Unschedulable, with the message from Kubernetes. */
+    readonly trouble?: PodProblem;
+    /** The options with which mysqld first started in this pod. */
+    readonly startedWith?: MyCnfOptions;
+    /** The revision of the pod template. Absent on pods from a release that did not record it. */
+    readonly revision?: string;
+    /** The actual image of the MySQL container, which a mutating webhook may have rewritten. */
+    readonly image?: string;
+    /** The memory limit of the MySQL container, or its request if it has no limit. */
+    readonly memoryBytes?: number;
+  };
+  /** A pending in-place resize. Absent if none is needed, or if the pod will be restarted instead. */
+  readonly sizing?: PendingPodResize;
+  /** The PersistentVolumeClaim was deleted while in use, and will disappear with the pod. */
+  readonly volumeDeleted?: true;
+  /** The data is in an emptyDir volume (`spec.storage.emptyDir`), and will disappear with the pod. */
+  readonly dataInPod?: true;
+  /** Why Kubernetes refuses to create the pod. */
+  readonly refused?: PersistentApiRejection;
+  /** The status reported by the agent. Absent if the agent did not respond. */
+  readonly member?: MemberStatus;
+}
+
+export const formatPodProblem = ({ container, message }: PodProblem): string =>
+  container === undefined ? `pod: ${message}` : `pod, container ${container}: ${message}`;
+
+/** Checks whether the pod will be recreated with another MySQL image, which requires a clean shutdown. */
+export function isImageUpgradePending({ pod, target }: Pick<ObservedInstance, "pod" | "target">): boolean {
+  if (pod?.image === undefined || target?.image === undefined) return false;
+  return pod.image !== target.image && pod.revision !== target.revision;
+}
+
+/** Returns a phrase to print after "<name>: ". The agent's report takes precedence over the pod's state. */
+export function describeInstanceState({ pod, member, refused, fillsFrom }: ObservedInstance): string {
+  if (member) return member.phase || member.mysqld;
+  if (!pod && fillsFrom !== undefined) return `populating the volume from MySQLBackup ${fillsFrom}`;
+  if (!pod) return refused ? `pod cannot be created: ${refused.message}` : "pod does not exist yet";
+  if (pod.trouble) return formatPodProblem(pod.trouble);
+  if (pod.terminating) return "pod is terminating";
+  return pod.phase === "Running" ? "agent is not responding" : `pod is ${pod.phase ?? "Pending"}`;
+}

@@ -1,0 +1,205 @@
+/** Builds the intent: the desired state that the controller sends to the agents. */
+import { bootstrapsWithData } from "../../../api/kinds/bootstrap";
+import type { ClusterIntent, DesiredMember } from "../../../api/wire/intent";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { getPreUpgradeOptions } from "./cleanShutdown";
+import { parseDurationMs } from "../../../api/kinds/duration";
+import { readForcedDemotion } from "../../../api/kinds/deposed";
+import { readFencedInstances } from "../../../api/kinds/fences";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { listDeclaredMembers, type DeclaredMember } from "../../../api/kinds/members";
+import { getMysqlMemoryBytes, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../../api/kinds/names";
+import { needsDualStackAddresses } from "../../../api/plan/services";
+import { deriveLogOutputSettings } from "../../../api/plan/logs";
+import { computeOnlineOptions } from "../../../api/plan/state";
+import { resolveClusterForGroup, isStopRequested, type DefaultedCluster } from "./cluster";
+import type { ObservedInstance } from "./instance";
+import { getUsableMemoryBytes } from "./podResize";
+
+/**
+ * Returns the creation time in Unix ms. It distinguishes a recreated object, whose generation restarts at 1.
+ */
+export function getIntentEpoch({ metadata }: Pick<MySQLCluster, "metadata">): number {
+  return Date.parse(metadata.creationTimestamp ?? "") || 0;
+}
+
+export function hasOutdatedIntent(
+  { epoch, generation }: Pick<MemberStatus, "epoch" | "generation">,
+  wanted: Pick<ClusterIntent, "epoch" | "generation">,
+): boolean {
+  // An agent without an intent reports generation 0 and no epoch.
+  if (epoch === undefined || epoch === wanted.epoch) return generation < wanted.generation;
+  return epoch < wanted.epoch;
+}
+
+/**
+ * Returns a message if any volume holds another cluster's data, in which case its agent rejects the intent.
+ * Only an administrator can decide whether to keep the ID or the data.
+ */
+export function describeForeignVolumes(
+  clusterName: string,
+  ids: ClusterIds,
+  members: readonly MemberStatus[],
+): string | undefined {
+  const { clusterId } = ids;
+  const foreign = members.filter((member) => belongsToAnotherCluster(member, ids));
+  const [first] = foreign;
+  if (!first) return undefined;
+  const volumes = foreign
+    .map((member) => `${resourceNames.dataVolume(member.name)} (cluster ID ${member.clusterId})`)
+    .join(", ");
+  const remedy = `restore Secret ${resourceNames.systemSecret(clusterName)} and set annotation ${ANNOTATION.clusterId}=${first.clusterId}`;
+  return `These volumes belong to another cluster: ${volumes}. This cluster's ID is ${clusterId}. To keep their data, ${remedy}. Otherwise, delete the volumes and their pods.`;
+}
+
+export interface ClusterIds {
+  readonly clusterId: string;
+  /** The IDs that the cluster had before recoveries from quorum loss, oldest first. */
+  readonly formerClusterIds: readonly string[];
+}
+
+/** A member with an ID from before a recovery still belongs to this cluster, and is being rebuilt. */
+export function belongsToAnotherCluster({ clusterId }: MemberStatus, ids: ClusterIds): boolean {
+  return clusterId !== undefined && clusterId !== ids.clusterId && !ids.formerClusterIds.includes(clusterId);
+}
+
+/** Builds the part of the intent that all agents share. The options depend on each member's memory. */
+export function buildAgentIntent(
+  context: ClusterIds & {
+    readonly cluster: DefaultedCluster;
+    readonly initialised: boolean;
+    /** No member may be the primary for now, although the pods keep running. */
+    readonly closed?: boolean;
+    /** `spec.stopped` is blocked (stopOrder.ts), so the cluster keeps serving. */
+    readonly isHeld?: boolean;
+  },
+  instances: readonly Pick<ObservedInstance, "name" | "leaving" | "pod">[],
+): Omit<ClusterIntent, "onlineConfig"> {
+  const { cluster, clusterId, formerClusterIds, initialised, closed = false, isHeld = false } = context;
+  const { failover, services, encryption } = cluster.spec;
+  const keyRotation = encryption && cluster.metadata.annotations?.[ANNOTATION.rotate];
+  const leaving = new Set(instances.flatMap((one) => (one.leaving ? [one.name] : [])));
+  return {
+    epoch: getIntentEpoch(cluster),
+    generation: cluster.metadata.generation ?? 1,
+    clusterId,
+    members: listDeclaredMembers(cluster)
+      .filter(({ name }) => !leaving.has(name))
+      .map(toIntentMember),
+    formerClusterIds,
+    initialised,
+    timing: {
+      heartbeatMs: parseDurationMs(failover.heartbeat),
+      electionTimeoutMs: parseDurationMs(failover.electionTimeout),
+    },
+    autoFailover: failover.auto,
+    ...(failover.onDivergence === "rebuild" && { rebuildDiverged: true }),
+    ...(bootstrapsWithData(cluster.spec) && { restored: true }),
+    ...(((isStopRequested(cluster) && !isHeld) || closed) && { stopped: true }),
+    ...buildZoneIntent(cluster, instances),
+    ...buildAsyncIntent(cluster.spec),
+    ...buildDelayIntent(cluster.spec),
+    ...buildGroupIntent(cluster, clusterId),
+    ...buildAccessIntent(cluster.spec),
+    ...(keyRotation !== undefined && { keyRotation }),
+    ...buildFencingIntent(cluster),
+    ...buildLogIntent(cluster.spec),
+    ...(needsDualStackAddresses(cluster.spec) && { bothFamilies: true }),
+    maxLagMs: parseDurationMs(services.replicas.maxLag),
+    usePrimary: services.replicas.usePrimary,
+  };
+}
+
+const buildDelayIntent = ({
+  failover,
+}: DefaultedCluster["spec"]): Pick<ClusterIntent, "catchUpDelayMs" | "drainDelayMs"> => ({
+  ...(failover.catchUpDelay !== undefined && { catchUpDelayMs: parseDurationMs(failover.catchUpDelay) }),
+  ...(failover.drainDelay !== undefined && { drainDelayMs: parseDurationMs(failover.drainDelay) }),
+});
+
+const buildAsyncIntent = ({ topology, failover }: DefaultedCluster["spec"]): Pick<ClusterIntent, "lossy"> =>
+  topology === "async" ? { lossy: { waitMs: parseDurationMs(failover.wait) } } : {};
+
+/** A group that is bootstrapped again is compared with `published`, so that it never opens with less data. */
+function buildGroupIntent(
+  { metadata, spec, status }: DefaultedCluster,
+  clusterId: string,
+): Pick<ClusterIntent, "published" | "consistency" | "writers"> {
+  if (spec.topology !== "group") return {};
+  // Transactions from before a restore or recovery were deliberately discarded.
+  const members = status?.clusterId === clusterId ? status.members : undefined;
+  const published = members?.find(({ name }) => name === status?.primary)?.executed;
+  const { consistency, multiPrimary, writers = "one" } = spec.group ?? {};
+  return {
+    ...(published !== undefined && { published }),
+    ...(consistency && { consistency }),
+    // Only a single-primary group can be made read-only in favour of another cluster.
+    ...(multiPrimary && !readForcedDemotion({ metadata }) && !status?.replicaOf && { writers }),
+  };
+}
+
+const buildAccessIntent = ({
+  readOnly,
+  rootAccess,
+}: DefaultedCluster["spec"]): Pick<ClusterIntent, "readOnly" | "remoteRoot"> => ({
+  ...(readOnly && { readOnly }),
+  ...(rootAccess === "remote" && { remoteRoot: true }),
+});
+
+function buildLogIntent(spec: DefaultedCluster["spec"]): Pick<ClusterIntent, "logs"> {
+  const logs = deriveLogOutputSettings(spec);
+  return logs === undefined ? {} : { logs };
+}
+
+function buildFencingIntent(cluster: DefaultedCluster): Pick<ClusterIntent, "fenced"> {
+  const fenced = Object.entries(readFencedInstances(cluster)).map(([name, { by, since }]) => ({
+    name,
+    by,
+    since,
+  }));
+  return fenced.length === 0 ? {} : { fenced };
+}
+
+function toIntentMember({ name, kind, group, delay }: DeclaredMember): DesiredMember {
+  const delayMs = parseDurationMs(delay);
+  return { name, role: kind, ...(kind === "learner" && { pool: group }), ...(delayMs > 0 && { delayMs }) };
+}
+
+/** Controls whether mysqld purges expired binary logs. */
+const AUTO_PURGE = "binlog_expire_logs_auto_purge";
+
+/**
+ * Returns the member's dynamic options, sized for its pod's current memory. Purging is disabled while the
+ * member retains binary logs for the archive (capabilities/backup/archive).
+ */
+export function buildMemberOnlineConfig(
+  cluster: DefaultedCluster,
+  instance: ObservedInstance,
+): ClusterIntent["onlineConfig"] {
+  const { name, kind, group, pod, sizing } = instance;
+  if (kind === "witness") return {};
+  const present = pod?.memoryBytes ?? getMysqlMemoryBytes(resolveClusterForGroup(cluster, group));
+  const online = computeOnlineOptions(cluster.spec, getUsableMemoryBytes(sizing, present));
+  // The option is always sent, because an omitted option keeps its previous value.
+  const isKeeping = cluster.status?.backup?.keepingLogs?.includes(name) === true;
+  const purges = { [AUTO_PURGE]: isKeeping ? "OFF" : (online[AUTO_PURGE] ?? "ON") };
+  return { ...online, ...purges, ...getPreUpgradeOptions(cluster, instance) };
+}
+
+/**
+ * Maps members to zones for `spec.failover.zones`. A member without a pod keeps its last known zone, so that
+ * writes wait for its return instead of continuing because its zone was forgotten.
+ */
+function buildZoneIntent(
+  { spec, status }: DefaultedCluster,
+  instances: readonly Pick<ObservedInstance, "name" | "pod">[],
+): Pick<ClusterIntent, "zones"> {
+  const { zones: rule } = spec.failover;
+  if (rule === undefined) return {};
+  const known = instances.flatMap(({ name, pod }) => {
+    const zone = pod?.zone ?? status?.members?.find((one) => one.name === name)?.zone;
+    return zone === undefined ? [] : [[name, zone] as const];
+  });
+  return { zones: { rule, of: Object.fromEntries(known) } };
+}

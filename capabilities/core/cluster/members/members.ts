@@ -1,0 +1,92 @@
+/**
+ * The view of a cluster's members that all reconcilers share: which is the primary, which are healthy, and
+ * which can be disrupted. Knowledge of elections, terms and votes stays in this folder.
+ */
+import type { MemberStatus } from "../../../../api/wire/memberStatus";
+import { getMaxReplicaLagMs, type DefaultedCluster } from "../cluster";
+import type { ObservedInstance } from "../instance";
+import { hasQuorumWithout, canRestartVoterAgent, findMemberHealthProblem } from "./health";
+import { listWritablePrimaries } from "./leadership";
+import {
+  getPendingMembershipChange,
+  isVoterIdInConfiguration,
+  countVoters,
+  listElectableInstances,
+  isVoterInConfiguration,
+  type PendingMembershipChange,
+  type QuorumCount,
+} from "./votes";
+
+export interface ClusterMembers {
+  /** The members in the spec, in spec order. */
+  readonly all: readonly ObservedInstance[];
+  /** The members in the spec that are ready. */
+  readonly ready: readonly ObservedInstance[];
+  /** The reports of all responding agents, including members that are being removed. */
+  readonly answers: readonly MemberStatus[];
+  /** The members that accept writes. Empty without a primary, and in a replica cluster. */
+  readonly writers: readonly MemberStatus[];
+  /**
+   * The member to use where exactly one is needed, such as for a Service endpoint or for creating accounts.
+   */
+  readonly writer?: MemberStatus;
+  /**
+   * The authority on membership, which must switch over before its pod is deleted. While there is no leader,
+   * no voter is removed.
+   */
+  readonly leader?: MemberStatus;
+  /** The leader's count is preferred, because it hears from the voters within milliseconds. */
+  readonly quorum: QuorumCount;
+  /** The voters that are unresponsive, or were replaced by a new member with an empty volume. */
+  readonly missing: readonly string[];
+  /** The members that could be elected now or soon. */
+  readonly electable: readonly ObservedInstance[];
+  /** The membership change in progress. */
+  readonly change?: PendingMembershipChange;
+  /** Uses the leader's configuration, and returns true if that is unknown. */
+  hasVote(name: string): boolean;
+  /** Checks whether the leader's configuration still has this member ID, whose volume may be gone. */
+  hasVoterId(memberId: string): boolean;
+  /** A member that still considers itself a voter could start an election, even after its removal. */
+  considersItselfVoter(instance: Pick<ObservedInstance, "name" | "member">): boolean;
+  /** Returns a phrase to print after "<name>: ", or undefined if the member is healthy. */
+  findHealthProblem(instance: ObservedInstance): string | undefined;
+  /**
+   * Checks whether the cluster can continue without the member's pod or volume. Always false for the leader.
+   */
+  canTolerateLossOf(instance: Pick<ObservedInstance, "name" | "kind" | "member">): boolean;
+  /** Checks whether the member's agent can be briefly unresponsive while mysqld keeps running. */
+  canRestartAgent(instance: Pick<ObservedInstance, "kind">): boolean;
+}
+
+/** `instances` includes those that are no longer in the spec. */
+export function buildClusterMembers(
+  cluster: Pick<DefaultedCluster, "spec">,
+  instances: readonly ObservedInstance[],
+): ClusterMembers {
+  const all = instances.filter(({ wanted }) => wanted);
+  const answers = instances.flatMap(({ member }) => member ?? []);
+  const writers = listWritablePrimaries(answers).slice(0, 1);
+  const [leader] = writers;
+  const { quorum, missing } = countVoters(all, answers);
+  return {
+    all,
+    ready: all.filter(({ member }) => member?.ready === true),
+    answers,
+    writers,
+    writer: leader,
+    leader,
+    quorum: leader?.quorum ?? quorum,
+    missing,
+    electable: listElectableInstances(instances, answers),
+    change: leader && getPendingMembershipChange(leader),
+    hasVote: (name) => leader === undefined || isVoterInConfiguration(leader, name),
+    hasVoterId: (memberId) => leader !== undefined && isVoterIdInConfiguration(leader, memberId),
+    considersItselfVoter: ({ name, member }) =>
+      member !== undefined && member.clusterId === leader?.clusterId && isVoterInConfiguration(member, name),
+    findHealthProblem: (instance) => findMemberHealthProblem(instance, leader, getMaxReplicaLagMs(cluster)),
+    canTolerateLossOf: (instance) => hasQuorumWithout(instance, leader, instances),
+    canRestartAgent: ({ kind }) =>
+      leader !== undefined && (kind === "learner" || canRestartVoterAgent(leader, all)),
+  };
+}

@@ -1,0 +1,90 @@
+/** Determines the voters from the Raft configurations that the members report. */
+import type { MemberStatus } from "../../../../api/wire/memberStatus";
+import { getInstanceName } from "../../../../api/kinds/names";
+import { computeElectionQuorum } from "../../../../api/plan/quorum";
+import type { ObservedInstance } from "../instance";
+
+type Configuration = NonNullable<MemberStatus["configuration"]>;
+
+export interface QuorumCount {
+  readonly voters: number;
+  readonly needed: number;
+  readonly alive: number;
+}
+
+export interface PendingMembershipChange {
+  readonly kind: "add" | "remove";
+  /** The instance that is being added or removed. */
+  readonly name: string;
+  /** A noun phrase that follows "Waiting for". */
+  readonly waitsFor: string;
+}
+
+/**
+ * Checks one member's configuration for an instance name. Returns true if there is no configuration, so that
+ * no member is removed on a guess. A name remains until the member ID of its old volume is removed too.
+ */
+export function isVoterInConfiguration(
+  { configuration }: Pick<MemberStatus, "configuration">,
+  name: string,
+): boolean {
+  return configuration === undefined || configuration.voters.map(getInstanceName).includes(name);
+}
+
+/** Checks for this exact member ID, whose volume may be gone. */
+export const isVoterIdInConfiguration = ({ configuration }: MemberStatus, memberId: string): boolean =>
+  configuration?.voters.includes(memberId) === true;
+
+export function getPendingMembershipChange({
+  membership,
+}: Pick<MemberStatus, "membership">): PendingMembershipChange | undefined {
+  if (!membership) return undefined;
+  const { kind, member, waitsFor } = membership;
+  return { kind, name: getInstanceName(member), waitsFor };
+}
+
+/** Returns a clause that explains why the leader has not started a membership change, if it reports a reason. */
+export function describeMembershipWait(leader: MemberStatus | undefined): string | undefined {
+  if (leader?.waitsFor === undefined) return undefined;
+  // Agents up to 0.3.0, which report no safety level, send a complete clause instead of a noun phrase.
+  return leader.safetyLevel === undefined ? leader.waitsFor : `waiting for ${leader.waitsFor}`;
+}
+
+/** A member with an empty volume has no configuration and has never seen an election. */
+export const hasEmptyRaftState = ({ configuration, term }: MemberStatus): boolean =>
+  configuration === undefined && term === 0;
+
+/**
+ * Uses the newest configuration that any member reports, because a member with an emptied volume responds
+ * under its instance name but cannot vote. Before a configuration exists, uses the voters in the spec.
+ */
+export function countVoters(
+  wanted: readonly ObservedInstance[],
+  answers: readonly MemberStatus[],
+): { readonly quorum: QuorumCount; readonly missing: readonly string[] } {
+  const newest = newestConfiguration(answers);
+  const present = new Set(answers.flatMap(({ memberId, fenced }) => (fenced ? [] : [memberId])));
+  const voting = wanted.filter(({ kind }) => kind !== "learner");
+  const silent = voting.filter(({ member }) => member === undefined || member.fenced).map(({ name }) => name);
+  const voters = newest?.voters.length ?? voting.length;
+  const missing = newest?.voters.filter((id) => !present.has(id)).map(getInstanceName) ?? silent;
+  return {
+    quorum: { voters, needed: computeElectionQuorum(voters), alive: voters - missing.length },
+    missing,
+  };
+}
+
+/** Returns the voters that hold data, and the instances that are about to become voters. */
+export function listElectableInstances(
+  instances: readonly ObservedInstance[],
+  answers: readonly MemberStatus[],
+): readonly ObservedInstance[] {
+  const newest = newestConfiguration(answers);
+  const names = newest?.voters.filter((id) => !newest.witnesses.includes(id)).map(getInstanceName) ?? [];
+  return instances.filter(({ name, kind, wanted }) => names.includes(name) || (wanted && kind === "voter"));
+}
+
+const newestConfiguration = (answers: readonly MemberStatus[]): Configuration | undefined =>
+  answers
+    .flatMap(({ configuration }) => configuration ?? [])
+    .sort((a, b) => b.term - a.term || b.version - a.version)[0];

@@ -1,0 +1,198 @@
+import { describe, expect, test } from "vitest";
+import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../../../test/kit/controller/fakes";
+import { buildPodTemplate, type BundleContainerDefinition, type PodDefinition } from "./pod";
+import { CONTAINER_SECURITY_CONTEXT, POD_SECURITY_CONTEXT } from "./security";
+import { mountReadOnly } from "./volumes";
+
+const container: BundleContainerDefinition = {
+  name: "main",
+  runsOn: "porpoise",
+  program: { bundle: "own.js", words: ["go"], files: ["node", "own.js"] },
+  env: [],
+  resources: { requests: { cpu: "1" } },
+  volumes: [mountReadOnly({ name: "own", emptyDir: {} }, "/own")],
+};
+const beside: BundleContainerDefinition = { ...container, runsOn: "engine" };
+const cluster = buildSampleCluster({ imagePullPolicy: "Always", imagePullSecrets: [{ name: "registry" }] });
+const own = { name: "own", mountPath: "/own", readOnly: true };
+const bin = { name: "bin", mountPath: "/porpoise" };
+
+interface Case {
+  readonly what: string;
+  readonly recipe: Omit<PodDefinition, "graceSeconds">;
+  /** The expected fields of the pod spec and of its only container. */
+  readonly pod?: object;
+  readonly main?: object;
+  readonly absent?: readonly string[];
+}
+
+test.each<Case>([
+  {
+    what: "runs a bundle directly from the Porpoise image",
+    recipe: { container },
+    pod: { volumes: [{ name: "own", emptyDir: {} }] },
+    main: {
+      image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise,
+      command: ["/porpoise/node", "/porpoise/own.js", "go"],
+    },
+    absent: ["initContainers", "imagePullSecrets", "affinity", "restartPolicy", "serviceAccountName"],
+  },
+  {
+    what: "copies a bundle into another image with an init container that has limits",
+    recipe: { cluster, container: beside },
+    pod: {
+      initContainers: [
+        expect.objectContaining({
+          image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise,
+          imagePullPolicy: "Always",
+          command: ["/porpoise/node", "/porpoise/install.js", "/porpoise-bin", "node", "own.js"],
+          resources: { requests: { cpu: "1" }, limits: { cpu: "1" } },
+          securityContext: CONTAINER_SECURITY_CONTEXT,
+        }),
+      ],
+      volumes: [
+        { name: "bin", emptyDir: {} },
+        { name: "own", emptyDir: {} },
+      ],
+      imagePullSecrets: [{ name: "registry" }],
+    },
+    main: {
+      image: "localhost/porpoise/mysql:9.7",
+      imagePullPolicy: "Always",
+      volumeMounts: [{ ...bin, readOnly: true }, own],
+    },
+  },
+  {
+    what: "mounts a bundle that is updated in place as writable",
+    recipe: { cluster, container: { ...beside, program: { bundle: "own.js", isRenewed: true } } },
+    main: { volumeMounts: [bin, own] },
+  },
+  {
+    what: "uses spec.image only for MySQL containers",
+    recipe: { cluster: buildSampleCluster({ image: "corp/mysql:9" }), container },
+    main: { image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise },
+  },
+  {
+    what: "omits settings that the user did not specify",
+    recipe: { options: { priorityClassName: "high", nodeSelector: undefined }, container },
+    pod: { priorityClassName: "high" },
+    absent: ["nodeSelector", "tolerations"],
+  },
+  {
+    what: "never restarts a pod that runs to completion",
+    recipe: { runsOnce: true, account: { serviceAccountName: "teller" }, container },
+    pod: { restartPolicy: "Never", serviceAccountName: "teller" },
+  },
+])("$what", ({ recipe, pod = {}, main = {}, absent = [] }) => {
+  const { spec } = buildPodTemplate({
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    metadata: {},
+    recipe: { graceSeconds: 10, ...recipe },
+  });
+  const always = {
+    securityContext: POD_SECURITY_CONTEXT,
+    terminationGracePeriodSeconds: 10,
+    enableServiceLinks: false,
+  };
+  expect(spec).toMatchObject({ ...always, ...pod });
+  expect(spec?.containers).toMatchObject([
+    { name: "main", securityContext: CONTAINER_SECURITY_CONTEXT, ...main },
+  ]);
+  expect(Object.keys(spec ?? {}).filter((field) => absent.includes(field))).toEqual([]);
+});
+
+describe("without a Porpoise image", () => {
+  const digest = "ab".repeat(32);
+  const packages = (["agent", "backup"] as const).map((name) => ({ name, digest, pieces: 1 }));
+  const imageless = { ...SAMPLE_CONTROLLER_SETTINGS, packages };
+  const specOf = (recipe: Omit<PodDefinition, "graceSeconds">) =>
+    buildPodTemplate({ settings: imageless, metadata: {}, recipe: { graceSeconds: 10, ...recipe } }).spec;
+  const sources = (name: string) => [{ configMap: { name: `porpoise-${name}-abababababababab` } }];
+  const program = { bundle: "backup.js", words: ["list"] };
+
+  test("gives a MySQL pod Node.js and its bundles, from ConfigMaps identified by digest", () => {
+    const spec = specOf({ cluster, container: { ...beside, program: { bundle: "supervisor.js" } } });
+    expect(spec?.containers[0]).toMatchObject({
+      image: "localhost/porpoise/mysql:9.7",
+      command: ["/porpoise/node", "/porpoise/supervisor.js"],
+      volumeMounts: [{ ...bin, readOnly: true }, own],
+    });
+    const [installer] = spec?.initContainers ?? [];
+    expect(installer?.image).toBe("docker.io/library/node:24-slim");
+    expect(installer?.command?.slice(-3)).toEqual(["/porpoise-bin", "node", `agent:${digest}`]);
+    expect(spec?.volumes).toContainEqual({ name: "packages", projected: { sources: sources("agent") } });
+  });
+
+  test("uses the Node.js image for a container that needs nothing else", () => {
+    const spec = specOf({ cluster, container: { ...container, program } });
+    expect(spec?.containers[0]).toMatchObject({
+      image: "docker.io/library/node:24-slim",
+      command: ["node", "/porpoise-bin/backup.js", "list"],
+    });
+    expect(spec?.initContainers?.[0]?.command?.slice(-2)).toEqual(["/porpoise-bin", `backup:${digest}`]);
+    expect(spec?.volumes).toContainEqual({ name: "packages", projected: { sources: sources("backup") } });
+  });
+});
+
+test("does not let a user override Porpoise's labels", () => {
+  const { metadata } = buildPodTemplate({
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    metadata: { labels: { part: "ours" }, annotations: { note: "ours" } },
+    recipe: { graceSeconds: 10, options: { labels: { part: "theirs", team: "retail" } }, container },
+  });
+  expect(metadata).toEqual({ labels: { part: "ours", team: "retail" }, annotations: { note: "ours" } });
+});
+
+describe("a third-party container", () => {
+  const recipe = {
+    name: "proxy",
+    image: "haproxy:3.2",
+    args: ["-f", "/own/haproxy.cfg"],
+    env: [],
+    resources: {},
+    volumes: container.volumes,
+    ports: [{ containerPort: 3306 }],
+  };
+  const specOf = (more: Partial<PodDefinition>) =>
+    buildPodTemplate({
+      settings: SAMPLE_CONTROLLER_SETTINGS,
+      metadata: {},
+      recipe: { graceSeconds: 10, cluster, container: recipe, ...more },
+    }).spec;
+
+  test("uses its image's entrypoint, with the restricted security context and no bundle", () => {
+    expect(specOf({})).toEqual({
+      enableServiceLinks: false,
+      securityContext: POD_SECURITY_CONTEXT,
+      terminationGracePeriodSeconds: 10,
+      imagePullSecrets: [{ name: "registry" }],
+      containers: [
+        {
+          name: "proxy",
+          image: "haproxy:3.2",
+          imagePullPolicy: "IfNotPresent",
+          env: [],
+          resources: {},
+          args: ["-f", "/own/haproxy.cfg"],
+          ports: [{ containerPort: 3306 }],
+          securityContext: CONTAINER_SECURITY_CONTEXT,
+          volumeMounts: [own],
+        },
+      ],
+      volumes: [{ name: "own", emptyDir: {} }],
+    });
+  });
+
+  test("can run alongside a Porpoise container", () => {
+    const exporter = { ...recipe, name: "exporter", volumes: [], command: ["/bin/exporter"] };
+    const spec = specOf({ container: beside, beside: [exporter] });
+    expect(spec?.containers.map(({ name, command }) => [name, command?.[0]])).toEqual([
+      ["main", "/porpoise/node"],
+      ["exporter", "/bin/exporter"],
+    ]);
+    expect(spec?.volumes).toEqual([
+      { name: "bin", emptyDir: {} },
+      { name: "own", emptyDir: {} },
+    ]);
+  });
+});

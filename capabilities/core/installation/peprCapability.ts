@@ -1,0 +1,22 @@
+/** Turns a capability's definition into a Pepr capability with its admission bindings. */
+import { Capability } from "pepr";
+import { MySQLClusterKind, type PorpoiseKindName } from "../../../kinds";
+import { bindAdmission } from "../../../webhooks";
+import type { CapabilityDefinition } from "../../capability";
+
+/** `pepr build` executes the module to collect its bindings. */
+export const isPeprBuild = (): boolean => process.env["PEPR_MODE"] === "build";
+
+export function createPeprCapability({ name, description, admits = {} }: CapabilityDefinition): Capability {
+  const capability = new Capability({ name, description });
+  for (const [kind, rules] of Object.entries(admits))
+    bindAdmission(capability, kind as PorpoiseKindName, rules);
+  // Pepr generates the controller's Deployment only if the module has a watch binding. At run time the binding
+  // must not exist, because Pepr's watches have no memory limit (ADR 0003).
+  if (isPeprBuild() && admits.MySQLCluster)
+    capability
+      .When(MySQLClusterKind)
+      .IsCreatedOrUpdated()
+      .Reconcile(() => undefined);
+  return capability;
+}

@@ -1,0 +1,78 @@
+/**
+ * Reconciles the objects of one kind independently of their cluster, which may be paused or deleted. A watch
+ * triggers individual objects. A periodic resync covers missed events and work that becomes due with time.
+ */
+import { API_VERSION } from "../../../api/kinds/names";
+import { isUnknownKindError, isForbiddenError } from "../../../lib/kube/errors";
+import { type ControllerLogger } from "../../../lib/kube/log";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
+import { WorkQueue, type ReconcileResult } from "../run/queue";
+import { getErrorMessage } from "../../../lib/errorMessage";
+
+/** Failures are retried with a backoff from 5 s to 10 min. */
+const QUEUE = { parallel: 4, ofNamespace: 2, baseMs: 5_000, maxMs: 600_000 } as const;
+
+export interface ObjectControllerDefinition<O extends KubeObject> {
+  readonly kind: string;
+  /** Reduces an object to the fields that `isDue` needs. */
+  trim(object: KubeObject): KubeObject;
+  /** Checks whether the object needs to be reconciled now. */
+  isDue(object: O, now: Date): boolean;
+  /** Reconciles the object, which may no longer be due. Returns when to requeue it, if work remains. */
+  run(object: O, now: Date): Promise<ReconcileResult | undefined>;
+}
+
+export interface ObjectControllerDependencies {
+  readonly kube: KubeClient;
+  readonly log?: ControllerLogger;
+  readonly now: () => Date;
+}
+
+export class PerObjectController<O extends KubeObject> {
+  private readonly queue: WorkQueue;
+
+  constructor(
+    readonly kind: ObjectControllerDefinition<O>,
+    private readonly ports: ObjectControllerDependencies,
+  ) {
+    const failed = (object: string, _failures: number, error: unknown, retryMs: number): void =>
+      ports.log?.warn(
+        { object: `${kind.kind} ${object}`, retryMs, error: getErrorMessage(error) },
+        "failed to reconcile the object; retrying",
+      );
+    this.queue = new WorkQueue({ run: (key) => this.reconcileKey(key), failed }, QUEUE);
+  }
+
+  /** Called for each object from a watch or a list. */
+  enqueueIfDue(object: KubeObject): void {
+    if (this.kind.isDue(object as O, this.ports.now())) this.add(object);
+  }
+
+  /** Enqueues the object even if it is not due. */
+  add({ metadata }: KubeObject): void {
+    this.queue.add(`${metadata.namespace ?? ""}/${metadata.name}`);
+  }
+
+  /** Lists all objects, enqueues those that are due, and returns all of them. */
+  async sweep(): Promise<readonly O[]> {
+    const { kind, trim } = this.kind;
+    const all = await this.ports.kube
+      .list<O>({ apiVersion: API_VERSION, kind, trim })
+      .catch((error: unknown) => {
+        // The CRD or its permissions may be missing in an installation from an earlier release.
+        if (isUnknownKindError(error) || isForbiddenError(error)) return [];
+        throw error;
+      });
+    all.forEach((object) => this.enqueueIfDue(object));
+    return all;
+  }
+
+  /** Reads the object from the API server and reconciles it once. */
+  async reconcileKey(key: string): Promise<ReconcileResult | undefined> {
+    const { kube, now } = this.ports;
+    const [namespace = "", name = ""] = key.split("/");
+    const object = await kube.get<O>({ apiVersion: API_VERSION, kind: this.kind.kind, namespace, name });
+    return object && this.kind.run(object, now());
+  }
+}

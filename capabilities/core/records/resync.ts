@@ -1,0 +1,76 @@
+/** Periodically lists all records of a kind, because watches can miss events and expiry causes none. */
+import { API_VERSION } from "../../../api/kinds/names";
+import type { ValidationProblem } from "../../../api/kinds/problem";
+import { type ControllerLogger } from "../../../lib/kube/log";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { takeRoundRobinByNamespace } from "./roundRobin";
+import type { ClusterRecordResource } from "./kind";
+import { listDisallowedRecords, confirmNamespaceDenial } from "./namespaceDenial";
+import type { OpenRecordIndex } from "./openRecords";
+import type { ClusterRecordStore } from "./store";
+import type { KubeClient } from "../../../lib/kube/port";
+import { getErrorMessage } from "../../../lib/errorMessage";
+
+const MAX_EXPIRED_PER_RESYNC = 100;
+const MAX_REJECTED_PER_RESYNC = 20;
+
+export interface RecordResyncOptions<R extends ClusterRecordResource> {
+  readonly kube: KubeClient;
+  readonly log?: ControllerLogger;
+  readonly open: OpenRecordIndex<R>;
+  /** Receives all records before any is processed. */
+  listed?(all: readonly R[]): void;
+  /** Deletes an expired record. */
+  expire(store: Pick<ClusterRecordStore<R>, "kube" | "log" | "now">, record: R): Promise<void>;
+  /** Fails a record whose namespace its cluster does not allow. */
+  refuse(store: ClusterRecordStore<R>, record: R, problem: ValidationProblem): Promise<void>;
+}
+
+/** Handles expired and disallowed records. Returns the keys of the clusters to reconcile. */
+export async function resyncRecords<R extends ClusterRecordResource & KubeObject>(
+  options: RecordResyncOptions<R>,
+  now: Date,
+): Promise<readonly string[]> {
+  const { kube, log, open } = options;
+  const { kind, trim, isExpired } = open.kind;
+  const all = await kube.list<R>({
+    apiVersion: API_VERSION,
+    kind,
+    trim: trim as (object: KubeObject) => KubeObject,
+  });
+  options.listed?.(all);
+  const store = { kube, now, ...(log && { log }) };
+  const keys = open.replace(all);
+  const old = all.filter((record) => isExpired?.(record, now));
+  await processIndependently(store, takeRoundRobinByNamespace(old, MAX_EXPIRED_PER_RESYNC), (record) =>
+    options.expire(store, record),
+  );
+  await processIndependently(
+    store,
+    takeRoundRobinByNamespace(listDisallowedRecords(open, all), MAX_REJECTED_PER_RESYNC),
+    async (seen) => {
+      const found = await confirmNamespaceDenial({ ...store, open }, seen);
+      if (found) await options.refuse(found.store, found.record, found.problem);
+    },
+  );
+  return keys;
+}
+
+/** A failure is retried at the next resync, and does not affect the other records. */
+async function processIndependently<R extends ClusterRecordResource>(
+  { log }: { readonly log?: ControllerLogger },
+  records: readonly R[],
+  act: (record: R) => Promise<void>,
+): Promise<void> {
+  const one = async (record: R): Promise<void> => {
+    try {
+      await act(record);
+    } catch (error) {
+      log?.warn(
+        { record: describeObjectRef(toObjectRef(record)), error: getErrorMessage(error) },
+        "failed to process the resource; retrying at the next resync",
+      );
+    }
+  };
+  await Promise.all(records.map(one));
+}

@@ -1,0 +1,161 @@
+/** Reads and writes records of any kind, and emits their events. */
+import { allowsNamespace, type NamespaceRestrictedObject } from "../../../api/kinds/allowedNamespaces";
+import type { EventReason } from "../../../api/kinds/events";
+import { CLEANUP_FINALIZER } from "../../../api/kinds/labels";
+import { API_VERSION } from "../../../api/kinds/names";
+import { recordKubeEvents } from "../../../lib/kube/events";
+import type { ControllerLogger } from "../../../lib/kube/log";
+import {
+  buildClusterOwnerReference,
+  toObjectRef,
+  type KubeObject,
+  type KubernetesMetadata,
+} from "../../../lib/kube/objects";
+import { computeMergePatch } from "../../../lib/kube/patch";
+import type { ReconcileContext } from "../run/context";
+import type { ClusterRecordResource } from "./kind";
+import {
+  getRecordClusterKey,
+  isRecordOpen,
+  type NamespacePredicate,
+  type OpenRecordIndex,
+  type NamespacedRecordName,
+} from "./openRecords";
+import type { KubeClient } from "../../../lib/kube/port";
+
+/** Access to one cluster's records of one kind. */
+export interface ClusterRecordStore<R extends ClusterRecordResource> {
+  readonly kube: KubeClient;
+  readonly log?: ControllerLogger;
+  readonly open: OpenRecordIndex<R>;
+  readonly now: Date;
+  /** The cluster's "namespace/name". */
+  readonly cluster: string;
+  /** The namespaces that the cluster currently allows. Records from others are neither read nor counted. */
+  readonly isAdmitted: NamespacePredicate;
+}
+
+/** A cluster that does not exist allows only its own namespace. */
+export function createAllowedNamespaceCheck(
+  key: string,
+  cluster?: NamespaceRestrictedObject,
+): NamespacePredicate {
+  const [namespace = ""] = key.split("/");
+  return (requester) => allowsNamespace(cluster ?? { metadata: { namespace } }, requester);
+}
+
+/** Returns undefined if the cluster has no open records of this kind. Makes no API request. */
+export function getRecordStore<R extends ClusterRecordResource>(
+  { kube, log }: Pick<ClusterRecordStore<R>, "kube" | "log">,
+  open: OpenRecordIndex<R>,
+  {
+    key,
+    cluster,
+    now,
+  }: { readonly key: string; readonly cluster?: NamespaceRestrictedObject; readonly now: Date },
+): ClusterRecordStore<R> | undefined {
+  const isAdmitted = createAllowedNamespaceCheck(key, cluster);
+  if (open.listForCluster(key, isAdmitted).length === 0) return undefined;
+  return { kube, open, now, cluster: key, isAdmitted, ...(log && { log }) };
+}
+
+export function getRecordStoreFromContext<R extends ClusterRecordResource>(
+  context: ReconcileContext,
+  open: OpenRecordIndex<R>,
+): ClusterRecordStore<R> | undefined {
+  const { cluster, now, namespace, name } = context;
+  return getRecordStore(context, open, { key: `${namespace}/${name}`, cluster, now });
+}
+
+/**
+ * Reads the cluster's open records from the API server, oldest first. A Running phase does not bypass the
+ * namespace check, because anyone who can write a status could claim it.
+ */
+export async function readOpenRecords<R extends ClusterRecordResource>({
+  kube,
+  open,
+  cluster,
+  isAdmitted,
+}: Omit<ClusterRecordStore<R>, "now">): Promise<readonly R[]> {
+  const read = async (name: NamespacedRecordName): Promise<R[]> => {
+    const stored = await kube.get<R & KubeObject>({ apiVersion: API_VERSION, kind: open.kind.kind, ...name });
+    if (stored && isRecordOpen(open.kind, stored) && getRecordClusterKey(stored) === cluster) return [stored];
+    open.forget(cluster, name);
+    return [];
+  };
+  const all = await Promise.all(open.listForCluster(cluster, isAdmitted).map(read));
+  return all.flat().sort(compareByCreationTime);
+}
+
+/** Records are executed in this order. */
+export function compareByCreationTime(a: ClusterRecordResource, b: ClusterRecordResource): number {
+  const at = ({ metadata }: ClusterRecordResource): number =>
+    Date.parse(metadata.creationTimestamp ?? "") || 0;
+  return at(a) - at(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
+}
+
+/**
+ * Writes a changed status and returns the stored record. Throws a KubeError with status 409 if the record has
+ * changed since it was read. An old controller can briefly run on a recovered node, and both would otherwise
+ * start the same action.
+ */
+export async function writeRecordStatus<R extends ClusterRecordResource>(
+  { kube, open }: Pick<ClusterRecordStore<R>, "kube" | "open">,
+  record: R,
+  status: NonNullable<R["status"]>,
+): Promise<R> {
+  const patch = computeMergePatch(record.status, status);
+  if (!patch) return { ...record, status };
+  const stored = await kube.patchStatus(toObjectRef(record), patch, record.metadata.resourceVersion);
+  const written = { ...withResourceVersion(record, stored), status };
+  open.update(written); // Keeps a running record within the per-reconcile limit.
+  return written;
+}
+
+const withResourceVersion = <R extends ClusterRecordResource>(
+  record: R,
+  { metadata: { resourceVersion } }: KubeObject,
+): R => ({
+  ...record,
+  metadata: { ...record.metadata, ...(resourceVersion !== undefined && { resourceVersion }) },
+});
+
+export async function emitRecordEvent(
+  { kube, log, now }: Pick<ClusterRecordStore<ClusterRecordResource>, "kube" | "log" | "now">,
+  record: ClusterRecordResource,
+  reason: EventReason,
+  message: string,
+): Promise<void> {
+  await recordKubeEvents({ kube, ...(log && { log }) }, record, [{ reason, message }], now);
+}
+
+/**
+ * Makes the record be deleted with its cluster, whose name a new cluster could reuse. Returns the stored
+ * record.
+ */
+export async function setRecordOwner<R extends ClusterRecordResource>(
+  { kube }: Pick<ClusterRecordStore<R>, "kube">,
+  record: R,
+  owner: KubernetesMetadata,
+): Promise<R> {
+  const { ownerReferences = [], namespace } = record.metadata as KubernetesMetadata;
+  if (owner.namespace !== namespace || ownerReferences.some(({ uid }) => uid === owner.uid)) return record;
+  const reference = {
+    ...buildClusterOwnerReference({ metadata: owner }),
+    controller: false,
+    blockOwnerDeletion: false,
+  };
+  const change = { metadata: { ownerReferences: [...ownerReferences, reference] } };
+  return withResourceVersion(record, await kube.patch(toObjectRef(record), change));
+}
+
+/** Does nothing unless the record is being deleted. */
+export async function removeRecordFinalizer(
+  kube: Pick<KubeClient, "patch">,
+  record: KubeObject,
+): Promise<void> {
+  const { finalizers = [], deletionTimestamp, resourceVersion } = record.metadata;
+  if (deletionTimestamp === undefined || !finalizers.includes(CLEANUP_FINALIZER)) return;
+  const rest = finalizers.filter((finalizer) => finalizer !== CLEANUP_FINALIZER);
+  await kube.patch(toObjectRef(record), { metadata: { resourceVersion, finalizers: rest } });
+}

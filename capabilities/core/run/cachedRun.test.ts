@@ -1,0 +1,222 @@
+import { expect, test } from "vitest";
+import { KubeObjectCache } from "../../../lib/kube/cache";
+import { KubeObjectApplier, containsDesiredFields } from "../../../lib/kube/apply";
+import { reconcileCluster } from "./reconcile";
+import { describeWatches } from "../../permissions";
+import { listCachedKinds } from "../../watching";
+import { CachedReconcileRunner } from "./cachedRun";
+import { FakeKube } from "../../../test/kit/controller/fakes";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
+import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import type { KubeListPage, KubeListQuery, KubeWatchSource, KubeWatchEvent } from "../../../lib/kube/port";
+
+/** A watch source that delivers changes only when the test calls `deliver`. */
+class ManualWatchSource implements KubeWatchSource {
+  private readonly streams: { query: KubeListQuery; event: (event: KubeWatchEvent) => void }[] = [];
+  lists = 0;
+  constructor(private readonly kube: FakeKube) {}
+
+  async page(query: KubeListQuery): Promise<KubeListPage> {
+    this.lists += 1;
+    return { items: this.kube.all(query.kind), resourceVersion: "1" };
+  }
+
+  watch(query: KubeListQuery, _from: string, heard: Parameters<KubeWatchSource["watch"]>[2]): Promise<void> {
+    heard.open();
+    this.streams.push({ query, event: (event) => heard.event(event) });
+    return new Promise((resolve) => heard.signal.addEventListener("abort", () => resolve()));
+  }
+
+  /** Sends an event for every current object. */
+  deliver(): void {
+    for (const { query, event } of this.streams)
+      this.kube.all(query.kind).forEach((object) => event({ type: "MODIFIED", object }));
+  }
+}
+
+async function createIdleCluster(world = new ClusterTestHarness(), spec: MySQLClusterSpec = {}) {
+  await world.createReadyCluster(spec);
+  const watched = new ManualWatchSource(world.kube);
+  const cache = new KubeObjectCache(watched, [], {
+    hooks: { changed: () => undefined, failed: () => undefined },
+    kinds: listCachedKinds(describeWatches()),
+    told: [],
+  });
+  cache.start();
+  expect(await cache.whenSynced(1_000)).toBe(true);
+  world.ports = {
+    ...world.ports,
+    applier: new KubeObjectApplier(
+      world.kube,
+      () => world.nowMs,
+      (ref) => cache.get(ref),
+    ),
+  };
+  const resting = new CachedReconcileRunner(cache, reconcileCluster);
+  const requests: string[] = [];
+  const kube = new Proxy(world.kube, {
+    get(target, name) {
+      const value: unknown = Reflect.get(target, name);
+      if (typeof value !== "function" || !/^(get|list|apply|create|patch|delete)/.test(String(name)))
+        return value;
+      return (...args: unknown[]) => {
+        requests.push(String(name));
+        return (value as (...all: unknown[]) => unknown).apply(target, args);
+      };
+    },
+  });
+  const run = async () => {
+    world.nowMs += 30_000;
+    requests.length = 0;
+    await resting.run({ ...world.ports, kube }, "retail/shop");
+    return [...requests];
+  };
+  await run();
+  await run();
+  watched.deliver();
+  return { world, watched, cache, run, resting };
+}
+
+/** Sets the number of executed transactions on all members. */
+function commit({ agents: { members } }: ClusterTestHarness, count: number): void {
+  const executed = `0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10:1-${count}`;
+  for (const [name, member] of members) members.set(name, { ...member, executed, received: executed });
+}
+
+test("makes no API request for an idle cluster", async () => {
+  const { run, watched, cache } = await createIdleCluster();
+  const lists = watched.lists;
+  expect(await run()).toEqual([]);
+  expect(await run()).toEqual([]);
+  expect(watched.lists).toBe(lists);
+  cache.stop();
+});
+
+test("updates the recovery window with one request, and only after new commits", async () => {
+  const world = new ArchiveTestHarness();
+  await world.sweep();
+  const { run, watched, cache } = await createIdleCluster(world, { backup: SAMPLE_BACKUP_STORES });
+  world.startPod();
+  watched.deliver();
+  const committed = async (): Promise<readonly string[]> => {
+    const to = new Date(world.nowMs + 25_000).toISOString();
+    world.reportArchiveState({ from: "2026-11-20T00:00:00Z", to, lastCommit: to });
+    watched.deliver();
+    return run();
+  };
+  await committed();
+  watched.deliver();
+  await run();
+  watched.deliver();
+  expect(await committed()).toEqual(["patchStatus"]);
+  watched.deliver();
+  expect(await run()).toEqual([]);
+  expect(await committed()).toEqual(["patchStatus"]);
+  cache.stop();
+});
+
+test("writes volatile values every five minutes, and rereads everything once an hour", async () => {
+  const { world, run, watched, cache } = await createIdleCluster();
+  commit(world, 1_000);
+  await run();
+  watched.deliver();
+  const calls: string[][] = [];
+  for (let sweep = 1; sweep <= 120; sweep += 1) {
+    commit(world, 1_000 + sweep);
+    calls.push(await run());
+    watched.deliver();
+  }
+  expect(calls.filter((requests) => requests.join() === "patchStatus")).toHaveLength(11);
+  expect(calls.filter((requests) => requests.includes("list"))).toHaveLength(1);
+  expect(calls.filter((requests) => requests.length === 0)).toHaveLength(108);
+  cache.stop();
+});
+
+test("does not write volatile values over a version that the watch has not delivered", async () => {
+  const { world, run, cache } = await createIdleCluster();
+  world.applySpec({ instances: 5 });
+  commit(world, 1_000);
+  for (let sweep = 1; sweep <= 10; sweep += 1) await run();
+  expect(world.listStatefulSetNames()).toHaveLength(5);
+  cache.stop();
+});
+
+test("reads from the API server before any write", async () => {
+  const { world, watched, run, cache } = await createIdleCluster();
+  world.applySpec({ instances: 5 });
+  expect(await run()).toEqual([]); // The watch has not delivered the change yet.
+  watched.deliver();
+  const requests = await run();
+  expect(requests[0]).toBe("get");
+  expect(requests).toContain("list");
+  expect(world.listStatefulSetNames()).toHaveLength(5);
+  cache.stop();
+});
+
+test("updates the status when an agent's report no longer matches the cache", async () => {
+  const { world, run, cache } = await createIdleCluster();
+  // The primary steps down, while the stored status still says Ready.
+  const before = world.agents.members.get("shop-0")!;
+  world.agents.members.set("shop-0", { ...before, role: "replica" });
+  const requests = await run();
+  expect(requests).toContain("patchStatus");
+  expect(world.cluster().status?.phase).not.toBe("Ready");
+  cache.stop();
+});
+
+test("bypasses the cache when a list returns another version of the cluster", async () => {
+  const { world, resting, run, cache } = await createIdleCluster();
+  world.applySpec({ instances: 5 });
+  resting.verify(world.kube.all("MySQLCluster"), world.nowMs + 30_000);
+  expect(await run()).toContain("patchStatus");
+  expect(world.listStatefulSetNames()).toHaveLength(5);
+  cache.stop();
+});
+
+test("treats changed or missing fields as drift, but not additional ones", () => {
+  const wanted = { a: 1, list: [{ x: 1 }], none: {}, gone: null };
+  expect(containsDesiredFields({ a: 1, b: 2, list: [{ x: 1, y: 2 }] }, wanted)).toBe(true);
+  expect(containsDesiredFields({ a: 2, list: [{ x: 1 }] }, wanted)).toBe(false);
+  expect(containsDesiredFields({ a: 1, list: [{ x: 1 }, { x: 2 }] }, wanted)).toBe(false);
+  expect(containsDesiredFields({ a: 1, list: [{ x: 1 }], gone: 1 }, wanted)).toBe(false);
+  expect(containsDesiredFields(undefined, wanted)).toBe(false);
+});
+
+test("reapplies an object only when it has drifted", async () => {
+  const kube = new FakeKube();
+  let nowMs = 0;
+  const applier = new KubeObjectApplier(
+    kube,
+    () => nowMs,
+    () => kube.find("Service n/x"),
+  );
+  const object = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "x", namespace: "n" },
+    spec: { a: 1 },
+  };
+  const count = async () => {
+    nowMs += 30_000;
+    kube.calls.length = 0;
+    await applier.applyAll([object]);
+    return kube.calls.length;
+  };
+  expect(await count()).toBe(1);
+  expect(await count()).toBe(0);
+  const stored = kube.find<typeof object>("Service n/x")!;
+  kube.put({ ...stored, spec: { a: 2 } } as never);
+  expect(await count()).toBe(1);
+  expect(await count()).toBe(0);
+  const turned = { ...object, spec: { a: 2, b: 1 } };
+  await applier.applyAll([turned]);
+  kube.calls.length = 0;
+  const again = { ...turned, spec: { b: 1, a: 2 } };
+  await applier.applyAll([again]);
+  expect(kube.calls).toEqual([]);
+  // Without Porpoise's marker, the previously applied fields are unknown, so the object is applied again.
+  kube.put({ ...object, metadata: { ...object.metadata } });
+  expect(await count()).toBe(1);
+});

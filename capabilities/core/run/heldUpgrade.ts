@@ -1,0 +1,48 @@
+/** Keeps a cluster on its running series until the upgrade check has passed (ADR 46). Pure. */
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { resolveComponentImage } from "../../../api/mysql/images";
+import { findMysqlOptionInfo } from "../../../api/mysql/options";
+import { findNextSeries } from "../../../api/mysql/series";
+import { extractPatchVersion, getMysqlSeriesName } from "../../../api/mysql/versions";
+import type { DefaultedCluster } from "../cluster/cluster";
+import type { ControllerSettings } from "../cluster/settings";
+
+/**
+ * Returns the cluster and settings that this reconciliation works with. While an upgrade is held they name the
+ * running series and image, so that pods, backup Jobs and my.cnf all keep matching the data.
+ */
+export function holdUncheckedUpgrade(
+  cluster: DefaultedCluster,
+  settings: ControllerSettings,
+): { readonly cluster: DefaultedCluster; readonly settings: ControllerSettings } {
+  const { metadata, spec } = cluster;
+  const { image, version, term = 0 } = cluster.status ?? {};
+  const running = getMysqlSeriesName(extractPatchVersion(version) ?? "");
+  const wanted = getMysqlSeriesName(spec.version);
+  const isUnchecked =
+    term > 0 &&
+    findNextSeries(running) === wanted &&
+    metadata.annotations?.[ANNOTATION.upgradeChecked] !== wanted;
+  // The image is already in use if an earlier release began the rollout, and that must not be reversed.
+  if (!isUnchecked || image === undefined || image === resolveComponentImage("engine", spec, settings.images))
+    return { cluster, settings };
+  const withoutNewOptions = <Value>(options: Readonly<Record<string, Value>> | undefined) =>
+    options &&
+    Object.fromEntries(
+      Object.entries(options).filter(
+        ([name]) => findMysqlOptionInfo(name, running) ?? !findMysqlOptionInfo(name, wanted),
+      ),
+    );
+  const held = {
+    ...spec,
+    version: running,
+    image: spec.image && image,
+    imageCatalog: undefined,
+    config: withoutNewOptions(spec.config),
+    fileOptions: withoutNewOptions(spec.fileOptions),
+  };
+  return {
+    cluster: { ...cluster, spec: held, heldSpec: spec },
+    settings: { ...settings, images: { ...settings.images, engine: image } },
+  };
+}

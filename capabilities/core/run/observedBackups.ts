@@ -1,0 +1,61 @@
+/** The parts of `Observed` that describe backups and the binary log archive. */
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import type { ArchiveState } from "../../../api/wire/archiveState";
+
+export interface ObservedArchiver {
+  readonly intervalMs: number;
+  /** When the archiver was created or, if it cannot be created, when the cluster was (epoch ms). */
+  readonly sinceMs: number;
+  /** The state that the archiver's pod reports. Absent until a pod has reported. */
+  readonly state?: ArchiveState;
+  /** A sentence that explains why the archiver is not running. Absent while it runs. */
+  readonly trouble?: string;
+  /** The workload for which the archiver is paused, such as "Job x". It resumes automatically. */
+  readonly asideFor?: string;
+  /** Kubernetes has not created the pod yet and reports no reason. */
+  readonly isWithoutPod?: true;
+  /** The archiver is stopped because the cluster is stopped. */
+  readonly rests?: true;
+}
+
+export interface ObservedBinlogRetention {
+  /** Whether binary logs would be purged before they are archived. */
+  readonly isNeeded: boolean;
+  /** The members that have suspended purging. */
+  readonly by: readonly string[];
+}
+
+export interface FinishedBackup {
+  /** "namespace/name" */
+  readonly key: string;
+  readonly name: string;
+  readonly endedMs: number;
+  /** The cluster ID when the backup started. Absent if it never started. */
+  readonly clusterId?: string;
+  /** Name of its store; absent if it named none and never started. */
+  readonly store?: string;
+  /** The error message of a failed backup. */
+  readonly failure?: string;
+}
+
+export interface BackupHistorySummary {
+  readonly good?: FinishedBackup;
+  /** The newest failure that no good backup to the same store has followed. */
+  readonly failed?: FinishedBackup;
+  /** The last successful backup of a previous cluster ID, if the current data has none. */
+  readonly former?: FinishedBackup;
+  /** A successful backup is expected after this time (epoch ms). Absent until a schedule has had two runs. */
+  readonly expectedSinceMs?: number;
+}
+
+/** A StorageClass that cannot snapshot a volume in use. */
+export type UnsupportedSnapshotStorage = NonNullable<
+  NonNullable<NonNullable<MySQLCluster["status"]>["backup"]>["noSnapshots"]
+>;
+
+/** What the deletion of the cluster waits for. */
+export interface FinalBackupWait {
+  readonly message: string;
+  /** Whether the wait is unlikely to end soon without intervention. */
+  readonly isStuck: boolean;
+}

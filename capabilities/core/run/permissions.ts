@@ -1,0 +1,21 @@
+/** The permissions on MySQLClusters that every reconcile needs. */
+import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
+import type { RbacPermission } from "../../../api/kinds/permissions";
+
+const CLUSTERS = { apiVersion: API_VERSION, kinds: [MYSQLCLUSTER_KIND] } as const;
+
+export const MYSQLCLUSTER_PERMISSIONS: readonly RbacPermission[] = [
+  {
+    ...CLUSTERS,
+    verbs: ["get", "list", "watch", "patch"],
+    why: "reconciles clusters, and patches the finalizer, the cluster ID, the initialised annotation, and `spec.stopped` for stop and start operations",
+  },
+  { ...CLUSTERS, part: "status", verbs: ["patch"], why: "reports the status of clusters" },
+  {
+    ...CLUSTERS,
+    part: "finalizers",
+    verbs: ["update"],
+    why: "sets owner references on the objects that it creates. Required only with OwnerReferencesPermissionEnforcement, as on OpenShift",
+  },
+];

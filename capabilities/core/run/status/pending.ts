@@ -1,0 +1,50 @@
+/** Builds `status.pending`: one line for each incomplete change, with what it is waiting for. */
+import { formatQuantity } from "../../../../api/kinds/quantity";
+import type { ObservedClusterState } from "../observed";
+import { listMembershipChanges } from "./scaling";
+
+/** The limits in the CRD schema. */
+const MAX_LINES = 64;
+const MAX_LINE_LENGTH = 512;
+
+const describeVolumeChanges = ({ volumes = [] }: Partial<ObservedClusterState>): string[] =>
+  volumes.flatMap(({ instance, wantedBytes, movesTo, waitsFor }) => {
+    if (waitsFor === undefined) return [];
+    const change =
+      movesTo === undefined
+        ? `Expanding the volume of ${instance} to ${formatQuantity(wantedBytes)}`
+        : `Moving the volume of ${instance} to ${movesTo}`;
+    return [`${change}: waiting for ${waitsFor}`];
+  });
+
+/** Returns undefined if nothing is pending. */
+export function listPendingChanges({
+  observed,
+  members,
+}: Parameters<typeof listMembershipChanges>[0]): string[] | undefined {
+  const { outdated = [], waitsFor = "its turn" } = observed.rollout ?? {};
+  const { resizes = [] } = observed;
+  const [stop, scheduledStop] = [observed.stop?.waitsFor, observed.hours?.waitsFor];
+  const lines = [
+    ...(stop === undefined ? [] : [`Stopping the cluster: waiting for ${stop}`]),
+    ...(scheduledStop === undefined
+      ? []
+      : [`Stopping the cluster on schedule: waiting for ${scheduledStop}`]),
+    ...listMembershipChanges({ observed, members }),
+    ...describeVolumeChanges(observed),
+    ...(observed.monitoring?.waitsFor === undefined
+      ? []
+      : [`Setting up monitoring: waiting for ${observed.monitoring.waitsFor}`]),
+    ...(observed.preference?.waitsFor === undefined
+      ? []
+      : [
+          `Switching over to preferred primary ${observed.preference.to}: waiting for ${observed.preference.waitsFor}`,
+        ]),
+    ...resizes.map(({ name, waitsFor }) => `Resizing ${name} in place: waiting for ${waitsFor}`),
+    // Whatever blocks the next restart blocks all of them.
+    ...outdated.map(({ name, why }) => `Restarting ${name} (${why}): waiting for ${waitsFor}`),
+  ];
+  return lines.length === 0
+    ? undefined
+    : lines.slice(0, MAX_LINES).map((line) => line.slice(0, MAX_LINE_LENGTH));
+}

@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import { buildInstanceHostname } from "../../../api/kinds/names";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+
+test.each([
+  [
+    "async",
+    true,
+    "LossyAsync",
+    /^Replication is asynchronous, .* lost if shop-0 fails\. Set spec\.topology: raft/,
+  ],
+  ["raft", true, "LossyAsync", /^Commits remain asynchronous until /],
+  ["raft", undefined, "AsExpected", /^3 of 3 voters are available/],
+  ["async", undefined, "AsExpected", /^3 of 3 voters are available/],
+] as const)(
+  "reports the risk of data loss for topology %s when the primary reports lossy: %s",
+  async (topology, lossy, reason, message) => {
+    const played = new ClusterTestHarness();
+    await played.createReadyCluster({ topology, ...(topology === "async" && { failover: { wait: "5m" } }) });
+    const leader = played.agents.members.get("shop-0")!;
+    played.agents.members.set("shop-0", { ...leader, lossy });
+    await played.run();
+    const said = played.condition("FaultTolerant");
+    expect(said.reason).toBe(reason);
+    expect(said.message).toMatch(message);
+    expect(played.cluster().status?.commits).toBe(lossy && "lossy: asynchronous replication");
+    const told = played.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.lossy;
+    expect(told).toEqual(topology === "async" ? { waitMs: 300_000 } : undefined);
+  },
+);

@@ -1,0 +1,23 @@
+/** Explains why members cannot serve, from the errors that their agents report. */
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { resourceNames } from "../../../api/kinds/names";
+
+/** Groups members with the same error. Returns undefined if none reports one. */
+export function describeMemberErrors(members: readonly MemberStatus[]): string | undefined {
+  const membersByCause = new Map<string, string[]>();
+  for (const { name, cause } of members)
+    if (cause !== undefined) membersByCause.set(cause, [...(membersByCause.get(cause) ?? []), name]);
+  const [[, [first = ""] = []] = []] = membersByCause;
+  if (first === "") return undefined;
+  const each = [...membersByCause].map(([why, who]) => `${who.join(", ")}: ${why}`).join("; ");
+  if (members.every((member) => member.cause === undefined || includesRemedy(member))) return each;
+  const log = `kubectl logs ${resourceNames.pod(first)}`;
+  return `${each}. If the error names a MySQL option, correct it in spec.config. Otherwise, run: ${log}`;
+}
+
+/** A keyring error includes its own remedy. Agents up to 0.3.0 send no `causeReason`, so their text is matched. */
+function includesRemedy({ cause = "", causeReason }: MemberStatus): boolean {
+  return causeReason === undefined
+    ? /\bof Secret |^Secret /.test(cause)
+    : causeReason === "KeyringUnavailable";
+}

@@ -1,0 +1,273 @@
+/** Derives Available, FaultTolerant and Replicating from the members' reports. */
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { computeElectionQuorum, countToleratedFailures } from "../../../api/plan/quorum";
+import { isStopRequested, getMaxReplicaLagMs } from "../../core/cluster/cluster";
+import { describeInstanceState } from "../../core/cluster/instance";
+import { getHighestTerm, formatTermPhrase } from "../../core/cluster/members/leadership";
+import {
+  falseCondition,
+  trueCondition,
+  stalledCondition,
+  evaluateConditionUnlessStopped,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+import { describeInstanceStates } from "../../core/run/status/progress";
+import { isClusterStarting, describeClusterStart } from "../../core/run/status/stopped";
+import { describeMemberErrors } from "./cause";
+import { buildKeyringConditions } from "./keyring";
+import { buildDataLostConditions, areAllVolumesEmpty, isQuorumLostToEmptyVolumes } from "./dataLoss";
+import { describeLostMember } from "./unresponsive";
+import { buildColocationCondition } from "./colocation";
+import { buildStartupConditions } from "./startup";
+import { buildSingleZoneCondition, buildZoneWaitCondition } from "./zones";
+import { formatCount } from "../../../lib/formatCount";
+
+export function buildMemberConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
+  return [
+    buildAvailableCondition(facts),
+    evaluateConditionUnlessStopped("FaultTolerant", facts, () => buildFaultTolerantCondition(facts)),
+    evaluateConditionUnlessStopped("Replicating", facts, () => buildReplicatingCondition(facts)),
+    ...buildUnreachableConditions(facts),
+    ...buildDataLostConditions(facts),
+    ...buildKeyringConditions(facts),
+    ...buildStartupConditions(facts),
+  ];
+}
+
+/** True when clients can write, or can read from a replica cluster. */
+function buildAvailableCondition(facts: ClusterStatusContext): ConditionFinding {
+  const { members, cluster } = facts;
+  const { writers } = members;
+  if (isStopRequested(cluster)) return describeStoppedAvailability(writers);
+  const { exchange } = facts.observed;
+  if (exchange?.closed && writers.length === 0)
+    return falseCondition(
+      "Available",
+      "NoPrimary",
+      `The cluster is unavailable while MySQLRestore ${exchange.name} swaps the data.`,
+    );
+  if (writers.length === 0) return explainMissingPrimary(facts);
+  const waiting = buildZoneWaitCondition(facts);
+  if (waiting) return waiting;
+  const [follower] = writers.filter(({ site }) => site !== undefined && site.phase !== "writes");
+  if (follower?.site?.phase === "unconfirmed")
+    return falseCondition(
+      "Available",
+      "ReadOnly",
+      `${follower.name} is read-only because another site may be the writer. See status.replicaOf.message.`,
+    );
+  if (follower) return trueCondition("Available", describeStandbyPrimary(facts, follower));
+  const closed = writers.every(({ refusesWrites }) => refusesWrites === true);
+  return closed
+    ? falseCondition("Available", "ReadOnly", describeReadOnlyPrimary(facts))
+    : trueCondition("Available", writers.map(describeWritablePrimary).join(" "));
+}
+
+const describeStandbyPrimary = ({ cluster, observed }: ClusterStatusContext, leader: MemberStatus): string =>
+  `${leader.name} is the primary ${formatTermPhrase(leader)} and replicates from ${observed.site?.name ?? cluster.status?.replicaOf?.source ?? "another cluster"}. It serves reads and rejects client writes.`;
+
+function describeReadOnlyPrimary({ cluster, members: { writers } }: ClusterStatusContext): string {
+  const who = writers.map((writer) => `${writer.name} is the primary ${formatTermPhrase(writer)}`).join(", ");
+  const next = cluster.spec.readOnly
+    ? "Set spec.readOnly: false to allow writes"
+    : "Writes will be allowed after the upcoming switchover or restart";
+  return `${who}. It serves reads and rejects client writes. ${next}.`;
+}
+
+const describeWritablePrimary = (writer: MemberStatus): string =>
+  `${writer.name} is accepting writes ${formatTermPhrase(writer)}${describeConnectionExhaustion(writer)}.${describeOtherWriters(writer)}${describeBlockedWrites(writer)}`;
+
+function describeOtherWriters({ name, group }: MemberStatus): string {
+  const others = group?.writers.filter((writer) => writer !== name) ?? [];
+  return others.length === 0 ? "" : ` Other writers: ${others.join(", ")}.`;
+}
+
+function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
+  const { members, initialised, cluster } = facts;
+  const { answers, all, quorum, missing } = members;
+  const cause = describeMemberErrors(answers);
+  if (areAllVolumesEmpty(facts))
+    return falseCondition(
+      "Available",
+      "NoPrimary",
+      "There is no primary because all data volumes are empty.",
+    );
+  if (!initialised)
+    return falseCondition(
+      "Available",
+      "NoPrimary",
+      `Creating the cluster. ${cause ?? describeInstanceStates(all)}.`,
+    );
+  const isLost = isQuorumLostToEmptyVolumes(members);
+  if (isClusterStarting(cluster, members) && !isLost)
+    return falseCondition("Available", "Stopped", describeClusterStart(members));
+  if (answers.length === 0 && all.some(({ pod }) => pod?.phase === "Running"))
+    return {
+      ...falseCondition("Available", "NoPrimary", "No agent is responding to the controller."),
+      status: "Unknown",
+    };
+  if (quorum.alive < quorum.needed) {
+    const text = `No quorum: ${describeLiveVoters(quorum)}, but ${formatCount(quorum.needed, "is", "are")} required`;
+    const why = isLost ? " (data volume is empty)" : "";
+    return falseCondition(
+      "Available",
+      "NoQuorum",
+      `${text}. Missing: ${missing.join(", ")}${why}.${describeFencedMembers(members)}`,
+    );
+  }
+  const text = `No primary is available yet (highest term: ${getHighestTerm(answers)}). ${cause ?? describeInstanceStates(all)}.`;
+  return falseCondition("Available", "NoPrimary", text);
+}
+
+const describeLiveVoters = ({ alive, voters }: ClusterStatusContext["members"]["quorum"]): string =>
+  `${alive} of ${formatCount(voters, "voter")} ${alive === 1 ? "is" : "are"} available`;
+
+function describeFencedMembers({ all }: ClusterStatusContext["members"]): string {
+  const names = all.filter(({ member }) => member?.fenced).map(({ name }) => name);
+  return names.length === 0
+    ? ""
+    : ` Fenced: ${names.join(", ")}. To unfence, run: kubectl porpoise unfence ${names.join(" ")}`;
+}
+
+function describeStoppedAvailability(writers: readonly MemberStatus[]): ConditionFinding {
+  return writers.length > 0
+    ? trueCondition(
+        "Available",
+        writers.map(({ name }) => `${name} is about to stop accepting writes.`).join(" "),
+      )
+    : falseCondition(
+        "Available",
+        "Stopped",
+        "The cluster is stopped and its volumes are kept. Set spec.stopped: false to start it.",
+      );
+}
+
+/**
+ * A statement that blocks all writes is not a cluster fault, but it is the first thing that users need to
+ * know.
+ */
+const describeBlockedWrites = ({ writesBlocked }: MemberStatus): string =>
+  writesBlocked === undefined
+    ? ""
+    : ` Since ${writesBlocked.since}, writes have been waiting for ${writesBlocked.by}.`;
+
+/** Existing connections can still write, so the cluster remains available. */
+const describeConnectionExhaustion = ({ crowd }: MemberStatus): string =>
+  crowd === undefined
+    ? ""
+    : `, but ${crowd}. Increase max_connections, or close connections as root with CALL porpoise.kill_connection(id)`;
+
+/**
+ * True when one more failure would not stop writes. With emptyDir storage, the message also warns of data
+ * loss.
+ */
+function buildFaultTolerantCondition(facts: ClusterStatusContext): ConditionFinding {
+  const found = evaluateFaultTolerance(facts);
+  const { voters } = facts.members.quorum;
+  if (!usesEphemeralStorage(facts.cluster.spec) || areAllVolumesEmpty(facts)) return found;
+  const risk =
+    voters === 1
+      ? "an emptyDir volume and will be lost if the pod is deleted"
+      : `emptyDir volumes and may be lost if ${computeElectionQuorum(voters)} pods are deleted at the same time`;
+  return { ...found, message: `${found.message} The data is in ${risk}.` };
+}
+
+function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
+  const { members } = facts;
+  if (areAllVolumesEmpty(facts))
+    return falseCondition(
+      "FaultTolerant",
+      "NoSpareVoter",
+      "There are no voters because all data volumes are empty.",
+    );
+  const { voters, needed, alive } = members.quorum;
+  const desiredVoters = members.all.filter(({ kind }) => kind !== "learner").length;
+  if (desiredVoters === 1 && voters === 1)
+    return falseCondition(
+      "FaultTolerant",
+      "SingleInstance",
+      "The cluster has a single instance, and is unavailable if it fails.",
+    );
+  if (desiredVoters === 2 && voters <= 2) {
+    const remedy = facts.cluster.spec.topology === "group" ? "Set spec.instances: 3" : "Add spec.witness: {}";
+    const risk = "If either fails, writes stop and no failover is possible.";
+    return falseCondition(
+      "FaultTolerant",
+      "TwoVoters",
+      `The cluster has two voters and no witness. ${risk} ${remedy}.`,
+    );
+  }
+  const spare = alive - needed;
+  if (spare < 1) {
+    const out = voters < desiredVoters ? ` (the spec requests ${desiredVoters})` : "";
+    const text = `${describeLiveVoters(members.quorum)}${out}. The cluster cannot tolerate another failure.`;
+    return falseCondition("FaultTolerant", "NoSpareVoter", text);
+  }
+  const shared =
+    buildAsyncCommitCondition(facts) ?? buildSingleZoneCondition(facts) ?? buildColocationCondition(facts);
+  if (shared) return shared;
+  const maximum = countToleratedFailures(voters);
+  const tolerance = formatCount(spare, "failure") + (spare < maximum ? ` (normally ${maximum})` : "");
+  return trueCondition(
+    "FaultTolerant",
+    `${describeLiveVoters(members.quorum)}. The cluster can tolerate ${tolerance}.`,
+  );
+}
+
+/** True when every member is ready and within the lag limit. */
+function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFinding {
+  const { members, cluster, initialised } = facts;
+  const diverged = members.answers.filter(({ errant }) => errant !== "");
+  if (diverged.length > 0) {
+    const details = diverged.map(({ name, errant }) => `${name} has ${errant}`).join("; ");
+    return falseCondition("Replicating", "Diverged", `Found errant transactions: ${details}.`);
+  }
+  const absent = members.all.filter(({ member }) => member?.ready !== true);
+  if (!initialised || absent.length > 0) {
+    const each = absent.map(
+      (one) => `${one.name}: ${describeLostMember(one, facts) ?? describeInstanceState(one)}`,
+    );
+    return falseCondition("Replicating", "Broken", `Not all members are ready. ${each.join("; ")}.`);
+  }
+  const maxLagMs = getMaxReplicaLagMs(cluster);
+  const late = members.answers.filter(({ lagMs = 0, delayMs = 0 }) => lagMs > maxLagMs + delayMs);
+  if (late.length > 0) {
+    const why = ({ lagsFor }: MemberStatus): string => (lagsFor === undefined ? "" : ` (${lagsFor})`);
+    const each = late.map(
+      (one) => `${one.name} is ${Math.round((one.lagMs ?? 0) / 1_000)} s behind${why(one)}`,
+    );
+    const details = each.join(", ");
+    return falseCondition("Replicating", "Lagging", `Replication lag is too high: ${details}.`);
+  }
+  return trueCondition("Replicating", "All members are ready and within the replication lag limit.");
+}
+
+/** Reports Stalled when pods are running but none of their agents responds. */
+function buildUnreachableConditions({
+  initialised,
+  members,
+}: ClusterStatusContext): readonly ConditionFinding[] {
+  if (!initialised || members.answers.length > 0) return [];
+  if (!members.all.some(({ pod }) => pod?.phase === "Running")) return [];
+  return [
+    stalledCondition(
+      "AgentUnreachable",
+      `No agent is responding to the controller. ${describeInstanceStates(members.all)}.`,
+    ),
+  ];
+}
+
+/** Returns a finding if a failover could lose acknowledged commits. */
+function buildAsyncCommitCondition({
+  cluster,
+  members: { leader },
+}: ClusterStatusContext): ConditionFinding | undefined {
+  if (leader?.lossy !== true) return undefined;
+  const text =
+    cluster.spec.topology === "async"
+      ? `Replication is asynchronous, so the most recent commits can be lost if ${leader.name} fails. Set spec.topology: raft to prevent this.`
+      : `Commits remain asynchronous until enough replicas have caught up with ${leader.name}.`;
+  return falseCondition("FaultTolerant", "LossyAsync", text);
+}

@@ -1,0 +1,35 @@
+import { expect, test } from "vitest";
+import { buildInstanceHostname } from "../../../api/kinds/names";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+
+test.each([
+  { group: {}, writers: ["shop-0"], said: /term \d+\.$/, many: "" },
+  {
+    group: { multiPrimary: true },
+    writers: ["shop-0", "shop-2"],
+    told: "one",
+    said: /Other writers: shop-2\.$/,
+    many: ", 2 writers",
+  },
+  {
+    group: { multiPrimary: true, writers: "all" },
+    writers: ["shop-0", "shop-1", "shop-2"],
+    told: "all",
+    said: /: shop-1, shop-2\.$/,
+    many: ", 3 writers",
+  },
+])(
+  "sends the writer mode and reports the writers for spec.group $group",
+  async ({ group, writers, told, said, many }) => {
+    const played = new ClusterTestHarness();
+    await played.createReadyCluster({ topology: "group", group });
+    const leader = played.agents.members.get("shop-0")!;
+    played.agents.members.set("shop-0", { ...leader, group: { writers, certifying: 0, conflicts: 0 } });
+    await played.run();
+    expect(played.condition("Available").message).toMatch(said);
+    expect(played.cluster().status?.commits).toBe(`certified by the group${many}`);
+    expect(
+      played.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.writers,
+    ).toBe(told);
+  },
+);

@@ -1,0 +1,53 @@
+import { expect, test } from "vitest";
+import type { KeyringStatus, MemberStatus } from "../../../api/wire/memberStatus";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import type { ClusterStatusContext } from "../../core/run/status/facts";
+import { describeMemberErrors } from "./cause";
+import { buildKeyringConditions } from "./keyring";
+
+const ENCRYPTED: MySQLClusterSpec = { encryption: { keyring: { secretName: "vault" } } };
+
+function formatConditions(spec: MySQLClusterSpec, ...keyrings: readonly KeyringStatus[]): string[] {
+  const answers = keyrings.map((keyring, at) => ({ name: `shop-${at}`, keyring }) as unknown as MemberStatus);
+  const facts = {
+    cluster: buildSampleCluster(spec),
+    members: { answers },
+  } as unknown as ClusterStatusContext;
+  return buildKeyringConditions(facts).map(({ type, reason, message }) => `${type} ${reason}: ${message}`);
+}
+
+test("reports nothing if all members use the same key or encryption is off", () => {
+  expect(formatConditions(ENCRYPTED, { closedBy: "a" }, { closedBy: "a" }, {})).toEqual([]);
+  expect(formatConditions({}, { closedBy: "a", problem: "x" }, { closedBy: "b" })).toEqual([]);
+});
+
+test("reports a missing key Secret while all members are still running", () => {
+  const problem = "Secret vault is missing, or has no key";
+  expect(formatConditions(ENCRYPTED, { closedBy: "a", problem }, { closedBy: "a", problem })).toEqual([
+    `Stalled SecretIncomplete: ${problem}. Restore the key, or shop-0, shop-1 will be unable to restart.`,
+  ]);
+});
+
+test("asks to keep the previous key while members use different keys", () => {
+  expect(formatConditions(ENCRYPTED, { closedBy: "a" }, { closedBy: "b" })).toEqual([
+    "Reconciling Updating: The encryption key is being rotated. Keep the previous key in the Secret as key.former until the rotation completes.",
+  ]);
+});
+
+test.each([
+  { causeReason: "KeyringUnavailable", cause: "the key is missing", hasAdvice: false },
+  { causeReason: "Other", cause: "Secret vault is missing", hasAdvice: true },
+  { causeReason: "FutureReason", cause: "Secret vault is missing", hasAdvice: true },
+])("chooses the remedy by reason $causeReason, regardless of the text", ({ hasAdvice, ...status }) => {
+  const message = describeMemberErrors([{ name: "shop-0", ...status } as unknown as MemberStatus]);
+  expect(message?.includes("spec.config")).toBe(hasAdvice);
+});
+
+test("recognises the keyring error of a 0.3.0 agent by its text, and adds no advice about options", () => {
+  const cause =
+    "Secret vault is missing, or has no key. Put that key back, or beside the new one as key.former";
+  expect(describeMemberErrors([{ name: "shop-0", cause } as unknown as MemberStatus])).toBe(
+    `shop-0: ${cause}`,
+  );
+});

@@ -1,0 +1,87 @@
+/** Polls every agent for its status, and sends the intent to those that have an older one. */
+import { readForcedDemotion } from "../../../api/kinds/deposed";
+import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import type { ReconcileContext } from "../../core/run/context";
+import { getAgentAddress, type AgentTlsCredentials } from "../../../lib/agentClient/client";
+import { buildAgentIntent, hasOutdatedIntent, buildMemberOnlineConfig } from "../../core/cluster/intent";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { findStopBlocker } from "../../core/cluster/stopOrder";
+import type { ObservedClusterState } from "../../core/run/observed";
+
+/** The cache is cleared at this size, which discards the entries of deleted pods. */
+const MAX_CACHED_INTENTS = 10_000;
+
+/** An unresponsive agent is an observation, not an error. */
+export async function reconcileMembers(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const { credentials, instances, exchange } = context.observed;
+  // If the instances could not be observed, they must stay unknown instead of becoming an empty list.
+  if (!credentials || !instances) return {};
+  const isHeld = findStopBlocker(instances) !== undefined;
+  const common = {
+    ...buildAgentIntent({ ...context, closed: exchange?.closed === true, isHeld }, instances),
+    ...buildSiteIntent(context),
+  };
+  const observe = async (instance: ObservedInstance): Promise<ObservedInstance> => {
+    const intent = { ...common, onlineConfig: buildMemberOnlineConfig(context.cluster, instance) };
+    const member = await observeMember(context, credentials, { instance, intent });
+    return member ? { ...instance, member } : instance;
+  };
+  return { instances: await Promise.all(instances.map(observe)) };
+}
+
+/** A new replica cluster must know its role from the start, even if its source has not been resolved. */
+function buildSiteIntent({ cluster, observed, initialised }: ReconcileContext): Pick<ClusterIntent, "site"> {
+  const { epoch = 0, writer } = readForcedDemotion(cluster) ?? {};
+  // Data copied from the source may have no row that names this cluster.
+  const copied = observed.exchange?.follows && { begins: true };
+  if (writer !== undefined) return { site: { ...observed.site?.followed, deposed: { epoch, writer } } };
+  const delayMs = getReplicaClusterDelayMs(cluster.spec);
+  const delay = delayMs > 0 ? { delayMs } : {};
+  if (observed.site) return { site: { ...observed.site.followed, ...delay, ...copied } };
+  if (copied ?? (cluster.spec.replicaOf && !initialised)) return { site: { begins: true, ...delay } };
+  // A reconcile that has not found the link must not remove the delay either.
+  return delayMs > 0 ? { site: delay } : {};
+}
+
+async function observeMember(
+  context: ReconcileContext,
+  credentials: AgentTlsCredentials,
+  { instance, intent }: { readonly instance: ObservedInstance; readonly intent: ClusterIntent },
+): Promise<MemberStatus | undefined> {
+  const { agents, lastIntentByPod } = context;
+  const { uid = "" } = instance.pod ?? {};
+  const address = getAgentAddress(context, instance);
+  if (address === undefined) return undefined;
+  const fetchStatus = (): Promise<MemberStatus> => agents.status(address, credentials);
+  // Retries once, because one timeout on a busy node means little. A dead agent refuses both attempts
+  // immediately.
+  const member = await fetchStatus()
+    .catch(fetchStatus)
+    .catch(() => undefined);
+  // The key includes the bundle, because an updated agent may understand fields that its predecessor dropped.
+  const cacheKey = `${uid} ${member?.bundle?.sha256 ?? ""}`;
+  if (member === undefined || !shouldSendIntent(member, intent, lastIntentByPod.get(cacheKey))) return member;
+  try {
+    await agents.putIntent(address, credentials, intent);
+    if (lastIntentByPod.size > MAX_CACHED_INTENTS) lastIntentByPod.clear();
+    lastIntentByPod.set(cacheKey, JSON.stringify(intent));
+  } catch {
+    lastIntentByPod.delete(cacheKey); // The next reconcile sends it again. The status is still valid.
+  }
+  return member;
+}
+
+/**
+ * True if the agent's intent is outdated or has another epoch, or if this exact intent is not known to have
+ * been delivered.
+ */
+export function shouldSendIntent(
+  member: Pick<MemberStatus, "epoch" | "generation">,
+  intent: ClusterIntent,
+  last: string | undefined,
+): boolean {
+  const { epoch = intent.epoch } = member;
+  return hasOutdatedIntent(member, intent) || epoch !== intent.epoch || last !== JSON.stringify(intent);
+}

@@ -1,0 +1,50 @@
+/** Derives conditions from what the members report about their startup and their tablespaces. */
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import {
+  falseCondition,
+  findClusterCondition,
+  trueCondition,
+  joinInstanceNames,
+  stalledCondition,
+  evaluateConditionUnlessStopped,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+
+export function buildStartupConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
+  const failures = facts.members.answers.flatMap(({ name, startupFailure }) =>
+    startupFailure === undefined ? [] : `${name} is not accepting clients and will retry: ${startupFailure}.`,
+  );
+  return [
+    ...(failures.length > 0 ? [stalledCondition("StartupFailed", failures.join(" "))] : []),
+    ...(facts.cluster.spec.encryption
+      ? [evaluateConditionUnlessStopped("Encrypted", facts, () => buildEncryptedCondition(facts))]
+      : []),
+  ];
+}
+
+function buildEncryptedCondition({ members, cluster }: ClusterStatusContext): ConditionFinding {
+  const findings = members.answers.flatMap(describePlainTablespaces);
+  if (findings.length > 0) {
+    const remedy = "Run ALTER TABLE or ALTER TABLESPACE with ENCRYPTION='Y' on the primary.";
+    return falseCondition("Encrypted", "PlainTablespaces", `${findings.join(" ")} ${remedy}`);
+  }
+  const withData = members.all.filter(({ kind }) => kind !== "witness");
+  const silent = withData.filter(({ member }) => member?.keyring?.tablespaces === undefined);
+  if (withData.length > 0 && silent.length === 0)
+    return trueCondition("Encrypted", "Every table is in an encrypted tablespace on every instance.");
+  // The instance that reported plain text may be the one that does not answer.
+  const before = findClusterCondition(cluster.status, "Encrypted");
+  if (before?.status === "False")
+    return falseCondition("Encrypted", "PlainTablespaces", before.message ?? "");
+  const message = `The tablespaces of ${joinInstanceNames(silent) || "the instances"} have not been checked yet. Agents older than 0.4.0 do not check them: set spec.update.agent: now to replace those.`;
+  return { type: "Encrypted", status: "Unknown", reason: HEALTHY_REASON, message };
+}
+
+function describePlainTablespaces({ name, keyring }: MemberStatus): string[] {
+  const { plain = 0, examples = [], error } = keyring?.tablespaces ?? {};
+  if (plain === 0) return [];
+  const more = plain > examples.length ? ` and ${plain - examples.length} more` : "";
+  return [`${name} stores ${examples.join(", ")}${more} in plain text${error ? ` (${error})` : ""}.`];
+}

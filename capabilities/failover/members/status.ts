@@ -1,0 +1,128 @@
+import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatus";
+import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { belongsToAnotherCluster } from "../../core/cluster/intent";
+import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
+import { getHighestTerm, computeFailoverOutageMs } from "../../core/cluster/members/leadership";
+import type { ClusterMembers } from "../../core/cluster/members/members";
+import type { ClusterStatusContext, ClusterStatus } from "../../core/run/status/facts";
+import { describeLostMember, getUnresponsiveSince } from "./unresponsive";
+
+type Member = NonNullable<ClusterStatus["members"]>[number];
+
+/**
+ * Values that are currently unknown, such as the version or the last failover, keep their previous values.
+ */
+export function buildMembersStatus(facts: ClusterStatusContext): Partial<ClusterStatus> {
+  const { cluster, observed, members } = facts;
+  const { instances = [] } = observed;
+  const previous = cluster.status;
+  return {
+    instances: instances.filter(({ kind }) => kind === "voter").length,
+    ready: `${members.ready.length}/${members.all.length}`,
+    primary: members.writer?.name,
+    term: getClusterTerm(facts) || previous?.term,
+    lag: formatHighestLag(members),
+    commits: members.writer && describeCommitMode(members.writer),
+    version: members.writer?.mysqlVersion ?? previous?.version ?? String(cluster.spec.version),
+    quorum: members.quorum,
+    members: instances.map((instance) => ({
+      ...buildMemberEntry(instance, facts),
+      ...(instance.volumeDeleted && { volumeDeleted: true }),
+    })),
+    lastFailover: buildLastFailover(members) ?? previous?.lastFailover,
+  };
+}
+
+function describeCommitMode({ lossy, group }: MemberStatus): string | undefined {
+  if (group === undefined) return lossy ? "lossy: asynchronous replication" : undefined;
+  const { length } = group.writers;
+  return `certified by the group${length > 1 ? `, ${length} writers` : ""}`;
+}
+
+/** Ignores the terms on another cluster's volumes, which would make this cluster appear initialised. */
+function getClusterTerm({ members, ...ids }: ClusterStatusContext): number {
+  return getHighestTerm(members.answers.filter((member) => !belongsToAnotherCluster(member, ids)));
+}
+
+function buildMemberEntry(instance: ObservedInstance, facts: ClusterStatusContext): Member {
+  const { name, pod, member, wanted } = instance;
+  const since = getUnresponsiveSince(instance, facts);
+  const leaves = facts.observed.retirement?.waiting.find((one) => one.name === name);
+  const text = leaves ? `being removed: waiting for ${leaves.waitsFor}` : describeInstanceState(instance);
+  const phase = (describeLostMember(instance, facts) ?? text).slice(0, 256);
+  const base = {
+    name,
+    ...getPlacement(instance, facts),
+    phase,
+    ...(pod?.revision !== undefined && { revision: pod.revision }),
+    ...(wanted && since !== undefined && { silentSince: since }),
+  };
+  if (!member) return { ...base, role: "unknown", ready: false };
+  const { role, ready, lagMs, executed, errant, disk, lastEnd } = member;
+  return {
+    ...base,
+    role,
+    ready,
+    errant,
+    ...(lagMs !== undefined && { lag: `${Math.round(lagMs)}ms` }),
+    ...(executed !== undefined && { executed }),
+    ...(lastEnd && { lastEnd }),
+    ...(disk && { disk: formatDiskUsage(disk, usesEphemeralStorage(facts.cluster.spec)) }),
+  };
+}
+
+/**
+ * With `spec.failover.zones`, a member without a pod keeps its last zone, which the next intent passes to the
+ * agents.
+ */
+function getPlacement(
+  { name, pod }: ObservedInstance,
+  { cluster: { spec, status } }: ClusterStatusContext,
+): Partial<Member> {
+  const isKept = spec.failover.zones !== undefined;
+  const before = isKept ? status?.members?.find((one) => one.name === name)?.zone : undefined;
+  const { node, zone = before } = pod ?? {};
+  return { ...(node !== undefined && { node }), ...(zone !== undefined && { zone }) };
+}
+
+/**
+ * An emptyDir volume shares the node's disk. Space used by other pods is excluded, because a clone would not
+ * copy it.
+ */
+function formatDiskUsage(
+  { freeBytes, totalBytes, ownBytes }: NonNullable<MemberStatus["disk"]>,
+  isShared: boolean,
+): NonNullable<Member["disk"]> {
+  const total = isShared && ownBytes !== undefined ? freeBytes + ownBytes : totalBytes;
+  return { free: formatMebibytes(freeBytes), total: formatMebibytes(total) };
+}
+
+/** Rounds down to whole MiB, so that a busy volume changes the status less often. */
+function formatMebibytes(bytes: number): string {
+  return `${Math.floor(bytes / 1024 ** 2)}Mi`;
+}
+
+function formatHighestLag({ answers }: ClusterMembers): string | undefined {
+  const lags = answers.flatMap(({ lagMs }) => (lagMs === undefined ? [] : [Math.round(lagMs)]));
+  return lags.length === 0 ? undefined : `${Math.max(...lags)}ms`;
+}
+
+/** Uses the primary's record. A bootstrap does not count as a failover. */
+function buildLastFailover({ leader, answers }: ClusterMembers): ClusterStatus["lastFailover"] {
+  const record = leader?.lastFailover;
+  if (!record || record.reason === "bootstrap") return undefined;
+  const { at, from, to, reason } = record;
+  const discarded = answers.flatMap((member) => discardedSince(member, record)).join(",");
+  return {
+    at,
+    ...(from !== undefined && { from }),
+    to,
+    reason,
+    outage: `${Math.round(computeFailoverOutageMs(record))}ms`,
+    ...(discarded !== "" && { discarded }),
+  };
+}
+
+function discardedSince({ discarded }: MemberStatus, { at }: FailoverRecord): string[] {
+  return discarded && Date.parse(discarded.at) >= Date.parse(at) ? [discarded.gtids] : [];
+}

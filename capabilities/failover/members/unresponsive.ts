@@ -1,0 +1,62 @@
+/** Tracks how long a member has been unresponsive, and advises on replacing it. */
+import { formatDuration } from "../../../api/kinds/duration";
+import { resourceNames } from "../../../api/kinds/names";
+import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { listExtraVolumes } from "../../../api/plan/extraVolumes";
+import { isStopRequested } from "../../core/cluster/cluster";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import type { ClusterStatusContext } from "../../core/run/status/facts";
+import type { ObservedInstance } from "../../core/cluster/instance";
+
+/** Long enough for a pod to be rescheduled, an image to be pulled or a node to reboot. */
+const PRESUMED_LOST_AFTER_MS = 300_000;
+const MINUTE_MS = 60_000;
+/** The limit in the CRD schema. */
+const MAX_PHASE_LENGTH = 256;
+
+/** Returns an RFC 3339 time, or undefined if the member is responding or has never responded. */
+export function getUnresponsiveSince(
+  { name, member }: ObservedInstance,
+  { cluster, now }: ClusterStatusContext,
+): string | undefined {
+  if (member || isStopRequested(cluster)) return undefined;
+  const before = cluster.status?.members?.find((one) => one.name === name);
+  const isNew = before === undefined || (before.role === "unknown" && before.silentSince === undefined);
+  return isNew ? undefined : (before.silentSince ?? formatRfc3339(now));
+}
+
+/**
+ * Advises replacing a member that has been unresponsive for minutes. With an empty volume it joins as a new
+ * member and clones the data, and the old member is removed. That requires a primary.
+ */
+export function describeLostMember(
+  instance: ObservedInstance,
+  facts: ClusterStatusContext,
+): string | undefined {
+  const since = getUnresponsiveSince(instance, facts);
+  if (since === undefined || !instance.wanted) return undefined;
+  const silentMs = facts.now.getTime() - Date.parse(since);
+  if (silentMs < PRESUMED_LOST_AFTER_MS) return undefined;
+  // Rounded to whole minutes, so that the status does not change every second.
+  const minutes = formatDuration(Math.floor(silentMs / MINUTE_MS) * MINUTE_MS);
+  const { name } = instance;
+  const where = instance.pod?.node === undefined ? "" : ` on ${instance.pod.node}`;
+  // Without a primary, an unresponsive member may be the only one with some acknowledged commits. The
+  // controller itself may also be partitioned.
+  if (facts.members.leader === undefined)
+    return `unresponsive for ${minutes}${where}. Bring it back online, and do not delete its volume: it may hold the only copy of some commits`;
+  if (usesEphemeralStorage(facts.cluster.spec))
+    return `unresponsive for ${minutes}${where}. If it is permanently lost, run: kubectl delete pod ${resourceNames.pod(name)} --force`;
+  // Each of its volumes may be tied to the node.
+  const extra = instance.kind === "witness" ? [] : listExtraVolumes(facts.cluster.spec.storage);
+  const claims = [
+    resourceNames.dataVolume(name),
+    ...extra.map((one) => resourceNames.extraVolume(name, one.name)),
+  ].join(" ");
+  const commands = `kubectl delete pvc ${claims} --wait=false; kubectl delete pod ${resourceNames.pod(name)} --force`;
+  const text = `unresponsive for ${minutes}${where}. If it is permanently lost, run: ${commands}`;
+  // A command that is truncated in the status would delete too little.
+  return text.length <= MAX_PHASE_LENGTH
+    ? text
+    : `unresponsive for ${minutes}${where}. If it is permanently lost, delete all its volumes, then pod ${resourceNames.pod(name)}`;
+}

@@ -1,0 +1,119 @@
+import { expect, test } from "vitest";
+import { API_VERSION } from "../../../api/kinds/names";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import {
+  decidePreferredPrimaryStep,
+  type PreferredPrimaryInput,
+  type PreferredPrimaryStep,
+  type WeightedVoter,
+} from "./decide";
+
+const NOON = Date.parse("2026-11-23T12:00:00Z");
+const minutesAgo = (minutes: number): number => NOON - minutes * 60_000;
+const voter = (name: string, weight: number, more: Partial<WeightedVoter> = {}): WeightedVoter => ({
+  name,
+  weight,
+  lacks: undefined,
+  readySinceMs: minutesAgo(90),
+  ...more,
+});
+const buildFailover = (
+  minutes: number,
+  reason: NonNullable<PreferredPrimaryInput["last"]>["reason"],
+  from = "a",
+) => ({
+  at: new Date(minutesAgo(minutes)).toISOString(),
+  reason,
+  from,
+});
+const A = voter("a", 90);
+const B = voter("b", 50);
+const C = voter("c", 50);
+const handOver: PreferredPrimaryStep = { do: "handOver", to: "a" };
+const until = (time: string, againMs: number): PreferredPrimaryStep => ({
+  do: "wait",
+  to: "a",
+  againMs,
+  waitsFor: `all instances to stay healthy until 2026-11-23T${time}:00Z`,
+});
+
+test.each<[what: string, input: Partial<PreferredPrimaryInput>, step: PreferredPrimaryStep]>([
+  ["switches over when all instances have long been healthy", {}, handOver],
+  ["does nothing if it is already the primary", { leader: "a" }, { do: "nothing" }],
+  ["does nothing without a primary", { leader: undefined }, { do: "nothing" }],
+  ["does nothing with equal weights", { voters: [B, C], leader: "c" }, { do: "nothing" }],
+  ["waits after a rolling restart", { last: buildFailover(4, "transfer") }, until("12:06", 360_000)],
+  [
+    "waits an hour after it failed as the primary",
+    { last: buildFailover(20, "mysqld-died") },
+    until("12:40", 2_400_000),
+  ],
+  ["switches over an hour after its failure", { last: buildFailover(61, "leader-silent") }, handOver],
+  [
+    "does not extend the wait for another instance's failure",
+    { last: buildFailover(20, "mysqld-died", "c") },
+    handOver,
+  ],
+  [
+    "waits after its pod has restarted",
+    { voters: [voter("a", 90, { readySinceMs: minutesAgo(1) }), B] },
+    until("12:09", 540_000),
+  ],
+  [
+    "waits while it lags",
+    { voters: [voter("a", 90, { lacks: "lags by 20 s" }), B] },
+    { do: "wait", to: "a", waitsFor: "a to become healthy (lags by 20 s)" },
+  ],
+  ["waits for a backup", { busy: "MySQLBackup x" }, { do: "wait", to: "a", waitsFor: "MySQLBackup x" }],
+  [
+    "switches away from a primary with weight 0 sooner",
+    { voters: [voter("a", 50), voter("b", 0)], last: buildFailover(2, "stalled", "c") },
+    handOver,
+  ],
+])("preferred primary: %s", (_, input, step) => {
+  const usual = {
+    voters: [A, B, C],
+    leader: "b",
+    last: buildFailover(80, "transfer"),
+    busy: undefined,
+    nowMs: NOON,
+  };
+  expect(decidePreferredPrimaryStep({ ...usual, ...input })).toEqual(step);
+});
+
+const transfers = ({ agents }: ClusterTestHarness): string[] =>
+  agents.asked.filter((one) => one.startsWith("transfer "));
+
+async function ledByAnother(): Promise<ClusterTestHarness> {
+  const played = new ClusterTestHarness();
+  await played.createReadyCluster({ overrides: [{ ordinals: [1], weight: 90 }] });
+  await played.run();
+  expect(transfers(played)).toEqual([]);
+  expect(played.cluster().status?.pending?.[0]).toMatch(
+    /^Switching over to preferred primary shop-1: waiting for all instances to stay healthy/,
+  );
+  played.nowMs += 660_000;
+  return played;
+}
+
+test("switches over to the instance with the highest weight after the stability period", async () => {
+  const played = await ledByAnother();
+  await played.run();
+  expect(transfers(played)).toEqual(["transfer shop-0"]);
+  expect(played.events("SwitchedOver")).toEqual(["Switching over to shop-1, which has the highest weight."]);
+});
+
+test("does not reverse a switchover that a user requested", async () => {
+  const played = await ledByAnother();
+  const { term = 0 } = played.agents.members.get("shop-0") ?? {};
+  played.kube.put({
+    apiVersion: API_VERSION,
+    kind: "MySQLOperation",
+    metadata: { name: "mine", namespace: "retail" },
+    spec: { cluster: "shop", type: "switchover" },
+    status: { phase: "Succeeded", before: { term: String(term - 1) } },
+  } as KubeObject);
+  await played.run();
+  expect(transfers(played)).toEqual([]);
+});

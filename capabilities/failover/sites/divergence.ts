@@ -1,0 +1,51 @@
+/**
+ * Detects a replica cluster that has transactions which its source has lost. MySQL keeps replicating
+ * regardless.
+ */
+import {
+  countGtids,
+  filterGtidSet,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtidSet,
+} from "../../../api/mysql/gtid";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { formatCount } from "../../../lib/formatCount";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import type { SitePrimaryClient } from "../../core/run/siteClients";
+import { findPeerSiteLeader } from "./peer";
+
+const MAX_GTID_TEXT_LENGTH = 200;
+/** A primary commits a heartbeat row every five seconds. */
+const MAX_SOURCE_SILENCE_MS = 10_000;
+
+/**
+ * Describes the divergence and its remedy, or returns undefined if there is none. The source is read after
+ * the replica, so a transaction that was committed in between cannot look like a lost one.
+ */
+export async function findSiteDivergence(
+  replicaGtids: string,
+  source: SitePrimaryClient,
+): Promise<string | undefined> {
+  const { gtids, clusterUuids = [] } = await source.order({ do: "await", gtids: "", forMs: 0 });
+  const extra = subtractGtidSet(parseGtidSet(replicaGtids), parseGtidSet(gtids));
+  const lost = filterGtidSet(extra, (uuid) => clusterUuids.includes(uuid));
+  if (lost.size === 0) return undefined;
+  const text = formatGtidSet(lost);
+  const shown = text.length > MAX_GTID_TEXT_LENGTH ? `${text.slice(0, MAX_GTID_TEXT_LENGTH)}…` : text;
+  return `the replica cluster has ${formatCount(countGtids(lost), "transaction")} that its source has lost (${shown}). Save the rows you need, then copy the source again with a MySQLRestore that has followed: true`;
+}
+
+export async function checkSiteDivergence(
+  context: ReconcileContext,
+  leader: MemberStatus,
+): Promise<Partial<ObservedClusterState>> {
+  const { name, site, executed } = leader;
+  if (site?.phase !== "follows" || executed === undefined) return {};
+  // A broken channel is reported already, and asking a lost site would only delay its replacement.
+  if (site.problem !== undefined || site.archive || (site.silentMs ?? 0) > MAX_SOURCE_SILENCE_MS) return {};
+  const source = await findPeerSiteLeader(context, name);
+  const divergence = source && (await findSiteDivergence(executed, source).catch(() => undefined));
+  return divergence === undefined ? {} : { siteFault: `The clusters have diverged: ${divergence}.` };
+}

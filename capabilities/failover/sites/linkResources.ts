@@ -1,0 +1,193 @@
+/**
+ * Builds the replication link: the pod that relays the source's transactions, and the Service through which
+ * members reach it. Pure.
+ */
+import type { V1Deployment, V1ResourceRequirements, V1Service } from "@kubernetes/client-node";
+import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import {
+  LINK_PORT,
+  type ClusterLinkSource,
+  type ExternalLinkSource,
+  type LinkListenerConfig,
+} from "../../../api/wire/link";
+import { POD_PATHS } from "../../../api/wire/paths";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
+import { BACKUP_POD_PATHS, mountBackupEncryptionKey, buildBackupPodMetadata } from "../../backup/jobs/jobs";
+import { buildStoreConfig, buildStoreVolumes, type ResolvedBackupStore } from "../../backup/jobs/stores";
+import { addStoreVolumeAffinity } from "../../backup/jobs/sameNode";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import {
+  buildPodTemplate,
+  buildLostNodeTolerations,
+  inheritMemberPodOptions,
+} from "../../core/cluster/pods/pod";
+import {
+  buildAnnotationVolumeItem,
+  mountReadOnly,
+  buildSecretVolume,
+  mountWritable,
+  type PodVolumes,
+} from "../../core/cluster/pods/volumes";
+import type { ControllerSettings } from "../../core/cluster/settings";
+import type { ReconcileContext } from "../../core/run/context";
+import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../../core/run/sourceCluster";
+
+export const LINK_COMPONENT_LABEL = "link";
+const GRACE_SECONDS = 5;
+
+const PATHS = {
+  config: "/etc/porpoise/link",
+  account: "/etc/porpoise/account",
+  tls: POD_PATHS.agentTls,
+} as const;
+
+/** Sized for Node.js and the transactions in transit. */
+const RESOURCES: V1ResourceRequirements = {
+  requests: { cpu: "50m", memory: "64Mi" },
+  limits: { cpu: "1", memory: "384Mi" },
+};
+
+/** With the Kubernetes default, losing the node would interrupt replication for five minutes. */
+const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(10);
+
+const ACCOUNT_SECRET_KEYS = ["repl-username", "repl-password"] as const;
+
+/** Gives the link an address that stays the same when its pod is replaced. */
+export function buildReplicationLinkService({
+  cluster,
+  name,
+  namespace,
+}: ReconcileContext): TypedKubeObject<V1Service> {
+  return {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: {
+      name: resourceNames.link(name),
+      namespace,
+      labels: buildClusterLabels(name, LINK_COMPONENT_LABEL),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
+    spec: {
+      type: "ClusterIP",
+      selector: { [LABEL.cluster]: name, [LABEL.component]: LINK_COMPONENT_LABEL },
+      ports: [{ name: "mysql", port: LINK_PORT, targetPort: LINK_PORT, protocol: "TCP" }],
+    },
+  };
+}
+
+/** The source that a link reads from, with the volumes that it needs for that. */
+export interface ReplicationLinkSource {
+  readonly config: ClusterLinkSource | ExternalLinkSource;
+  readonly volumes: readonly PodVolumes[];
+  readonly store?: ResolvedBackupStore;
+}
+
+/** `store` holds the source's binary log archive. */
+export function buildReplicationLinkSource(
+  cluster: DefaultedCluster,
+  site: ResolvedSourceCluster,
+  store: ResolvedBackupStore | undefined,
+): ReplicationLinkSource {
+  const name = resourceNames.link(cluster.metadata.name);
+  const { primary: source, clusterId, agents } = site;
+  const key = cluster.spec.backup?.encryption && { key: `${BACKUP_POD_PATHS.key}/key` };
+  return {
+    config: {
+      ...(source && { live: { source, account: SOURCE_CREDENTIALS_PATH, tls: SOURCE_CREDENTIALS_PATH } }),
+      ...(store && { archive: { store: buildStoreConfig(store.place), clusterId, ...key } }),
+      agents,
+    },
+    volumes: [
+      ...(source ? [mountReadOnly(buildSecretVolume("other", name), SOURCE_CREDENTIALS_PATH)] : []),
+      ...(store ? [...buildStoreVolumes(store, name), ...mountBackupEncryptionKey(cluster)] : []),
+    ],
+    ...(store && { store }),
+  };
+}
+
+const LISTENER_CONFIG: LinkListenerConfig = {
+  listen: { port: LINK_PORT },
+  own: { account: PATHS.account, tls: PATHS.tls },
+};
+
+export function buildReplicationLinkDeployment(
+  cluster: DefaultedCluster,
+  source: ReplicationLinkSource,
+  settings: ControllerSettings,
+): TypedKubeObject<V1Deployment> {
+  const { name: clusterName, namespace } = cluster.metadata;
+  const labels = buildClusterLabels(clusterName, LINK_COMPONENT_LABEL);
+  const { store = { place: {} } } = source;
+  const config = { ...source.config, ...LISTENER_CONFIG };
+  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster);
+  return {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata: {
+      name: resourceNames.link(clusterName),
+      namespace,
+      labels,
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
+    spec: {
+      replicas: 1,
+      revisionHistoryLimit: 0,
+      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+      selector: { matchLabels: { [LABEL.cluster]: clusterName, [LABEL.component]: LINK_COMPONENT_LABEL } },
+      template: buildPodTemplate({
+        settings,
+        metadata: buildBackupPodMetadata({
+          name: resourceNames.link(clusterName),
+          labels,
+          command: "link",
+          config,
+          store,
+        }),
+        recipe: {
+          cluster,
+          options: { ...options, tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+          account: {
+            serviceAccountName: store.place.serviceAccountName,
+            automountServiceAccountToken: false,
+          },
+          ...addStoreVolumeAffinity(store),
+          graceSeconds: GRACE_SECONDS,
+          container: {
+            name: "link",
+            runsOn: "porpoise",
+            program: {
+              bundle: "backup.js",
+              nodeOptions: ["--max-semi-space-size=1"],
+              words: ["link", `${PATHS.config}/config.json`],
+              files: ["node", "backup.js"],
+            },
+            env: [],
+            resources: RESOURCES,
+            ports: [{ name: "mysql", containerPort: LINK_PORT, protocol: "TCP" }],
+            probes: { readinessProbe: { tcpSocket: { port: LINK_PORT }, periodSeconds: 5 } },
+            volumes: [
+              mountReadOnly(
+                {
+                  name: "config",
+                  downwardAPI: { items: [buildAnnotationVolumeItem("config.json", ANNOTATION.job)] },
+                },
+                PATHS.config,
+              ),
+              ...source.volumes,
+              mountReadOnly(
+                buildSecretVolume("account", resourceNames.systemSecret(clusterName), ACCOUNT_SECRET_KEYS),
+                PATHS.account,
+              ),
+              mountReadOnly(
+                buildSecretVolume("agent-tls", resourceNames.agentSecret(clusterName)),
+                PATHS.tls,
+              ),
+              mountWritable({ name: "tmp", emptyDir: {} }, POD_PATHS.tmp),
+            ],
+          },
+        },
+      }),
+    },
+  };
+}

@@ -1,0 +1,192 @@
+/** Maintains the replication link while this cluster replicates from a source or is about to. */
+import type { V1Service } from "@kubernetes/client-node";
+import { resourceNames } from "../../../api/kinds/names";
+import {
+  parseRemoteSourceName,
+  formatRemoteSourceName,
+  replicatesFromRemoteCluster,
+  replicatesFromExternalServer,
+  formatExternalSourceName,
+} from "../../../api/kinds/externalSource";
+import { LINK_PORT } from "../../../api/wire/link";
+import { EXTERNAL_SERVER_ID } from "../../../api/wire/externalServer";
+import type { SourceClusterIntent } from "../../../api/wire/site";
+import type { TypedKubeObject, KubeObject, Secret } from "../../../lib/kube/objects";
+import { copyStoreSecrets } from "../../backup/jobs/launch";
+import { resolveBackupStore } from "../../backup/jobs/stores";
+import { findClusterBackupStore } from "../../backup/jobs/restoreSource";
+import { isStopRequested } from "../../core/cluster/cluster";
+import type { ReconcileContext } from "../../core/run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
+import type { NamespacedClusterName } from "../../core/run/siteClients";
+import {
+  buildSourceCredentialsSecret,
+  findRemoteSourceCluster,
+  findLocalSourceCluster,
+  type ResolvedSourceCluster,
+} from "../../core/run/sourceCluster";
+import { resolveExternalSource } from "../../core/run/externalSource";
+import { readOwnedObject, deleteOwnedObject } from "../../core/run/ownedObject";
+import {
+  buildReplicationLinkDeployment,
+  buildReplicationLinkService,
+  buildReplicationLinkSource,
+  type ReplicationLinkSource,
+} from "./linkResources";
+import { readLocalPeerCluster, findReplicationSourceBlocker } from "./sourceCluster";
+
+const buildLinkRefs = (clusterName: string) => ({
+  deployment: { apiVersion: "apps/v1", kind: "Deployment", name: resourceNames.link(clusterName) },
+  service: { apiVersion: "v1", kind: "Service", name: resourceNames.link(clusterName) },
+  secret: { apiVersion: "v1", kind: "Secret", name: resourceNames.link(clusterName) },
+});
+
+/** Runs before the intents are sent to the members. */
+export async function reconcileReplicationLink(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, initialised } = context;
+  const place = readLocalPeerCluster(cluster);
+  if (!place && cluster.spec.replicaOf === undefined) return reconcileWithoutReplicaOf(context);
+  const name = formatSourceName(context, place);
+  // An initialised cluster does not bootstrap from the source. It starts replicating after a switchover.
+  const begins = cluster.spec.replicaOf !== undefined && !initialised ? { begins: true } : {};
+  if (isStopRequested(cluster)) {
+    await deleteOwnedObject(context, buildLinkRefs(context.name).deployment);
+    return { site: { name, followed: begins } };
+  }
+  const found =
+    replicatesFromExternalServer(cluster.spec) && !place
+      ? await buildExternalLinkSource(context)
+      : await resolveClusterSource(context, place);
+  if ("waitsFor" in found) {
+    const site = { name, followed: begins, waitsFor: found.waitsFor };
+    if (found.isRefused !== true) return { site };
+    await removeLink(context);
+    return { site, siteFault: `Replication from ${name} is stopped. Waiting for ${found.waitsFor}.` };
+  }
+  const foreign = await applyLinkObjects(context, found);
+  const followed = { ...begins, ...found.followed, ...(await readLinkAddress(context)) };
+  const { executed } = found;
+  return {
+    site: { name, followed, ...(executed !== undefined && { executed }) },
+    ...appendNameConflicts(context, foreign),
+  };
+}
+
+function formatSourceName(
+  { cluster: { spec } }: ReconcileContext,
+  place: NamespacedClusterName | undefined,
+): string {
+  if (place) return `${place.namespace}/${place.name}`;
+  return replicatesFromRemoteCluster(spec)
+    ? formatRemoteSourceName(spec)
+    : formatExternalSourceName(spec.replicaOf);
+}
+
+/**
+ * A link to another Kubernetes cluster is left unchanged until the switchover completes, because the spec no
+ * longer describes it.
+ */
+async function reconcileWithoutReplicaOf(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const refs = buildLinkRefs(context.name);
+  // The Deployment is deleted last, so without it there is nothing to clean up.
+  if (!(await readOwnedObject(context, refs.deployment))) return {};
+  const { source: name = "" } = context.cluster.status?.replicaOf ?? {};
+  const far = parseRemoteSourceName(name);
+  if (far) {
+    const followed = { clusterId: far.clusterId, isFar: far.isReached, hasArchive: true };
+    return { site: { name, followed: { ...followed, ...(await readLinkAddress(context)) } } };
+  }
+  await removeLink(context);
+  return {};
+}
+
+async function removeLink(context: ReconcileContext): Promise<void> {
+  const { service, secret, deployment } = buildLinkRefs(context.name);
+  for (const ref of [service, secret, deployment]) await deleteOwnedObject(context, ref);
+}
+
+interface ResolvedSource {
+  readonly source: ReplicationLinkSource;
+  readonly followed: SourceClusterIntent;
+  readonly secrets?: Secret[];
+  readonly executed?: string;
+}
+
+/** `isRefused`: the source must not be replicated, so a link that already runs has to stop. */
+type SourceLookup = ResolvedSource | { readonly waitsFor: string; readonly isRefused?: boolean };
+
+async function applyLinkObjects(context: ReconcileContext, { source, secrets = [] }: ResolvedSource) {
+  const { cluster, applier, settings, kube, name, namespace } = context;
+  const foreign = await applier.applyAll([
+    ...secrets,
+    buildReplicationLinkService(context),
+    buildReplicationLinkDeployment(cluster, source, settings),
+  ]);
+  const { store } = source;
+  const owner =
+    store?.home === undefined
+      ? undefined
+      : await readOwnedObject<KubeObject>(context, buildLinkRefs(name).deployment);
+  if (store && owner)
+    await copyStoreSecrets(kube, { name: resourceNames.link(name), namespace, store }, owner);
+  return foreign;
+}
+
+/** `place` is undefined for a source in another Kubernetes cluster. */
+async function resolveClusterSource(
+  context: ReconcileContext,
+  place: NamespacedClusterName | undefined,
+): Promise<SourceLookup> {
+  const { cluster, kube, namespace } = context;
+  const site = await (place ? findLocalSourceCluster(context, place) : findRemoteSourceCluster(context));
+  if ("waitsFor" in site) return { waitsFor: site.waitsFor, isRefused: site.denial !== undefined };
+  const incompatibility = site.cluster && findReplicationSourceBlocker(site.cluster);
+  if (incompatibility !== undefined) return { waitsFor: incompatibility, isRefused: true };
+  const { store: wanted } = cluster.spec.replicaOf ?? {};
+  const named = wanted === undefined ? undefined : findClusterBackupStore(cluster, wanted);
+  const store = named && ("waitsFor" in named ? named : await resolveBackupStore(kube, named, namespace));
+  if (store && "waitsFor" in store) return store;
+  return {
+    source: buildReplicationLinkSource(cluster, site, store),
+    followed: buildFollowedSite(site, store !== undefined),
+    secrets: site.primary ? [buildSourceCredentialsSecret(context, site)] : [],
+    ...getSourceGtids(site),
+  };
+}
+
+const buildFollowedSite = (
+  { clusterId, cluster, primary }: ResolvedSourceCluster,
+  hasArchive: boolean,
+): SourceClusterIntent => ({
+  clusterId,
+  ...(!cluster && primary && { isFar: true }),
+  ...(hasArchive && { hasArchive }),
+});
+
+async function buildExternalLinkSource(context: ReconcileContext): Promise<SourceLookup> {
+  const { replicaOf = {} } = context.cluster.spec;
+  const source = await resolveExternalSource(context, replicaOf);
+  const { databases } = replicaOf;
+  return "waitsFor" in source
+    ? source
+    : { source, followed: { clusterId: EXTERNAL_SERVER_ID, ...(databases && { databases }) } };
+}
+
+async function readLinkAddress(
+  context: ReconcileContext,
+): Promise<Pick<SourceClusterIntent, "host" | "port">> {
+  const service = await readOwnedObject<TypedKubeObject<V1Service>>(
+    context,
+    buildLinkRefs(context.name).service,
+  );
+  const { clusterIP: host = "" } = service?.spec ?? {};
+  return host === "" ? {} : { host, port: LINK_PORT };
+}
+
+function getSourceGtids({ cluster }: ResolvedSourceCluster): Pick<ObservedClusterState["site"], "executed"> {
+  const { members = [], primary } = cluster?.status ?? {};
+  const { executed } = members.find(({ name }) => name === primary) ?? {};
+  return executed === undefined ? {} : { executed };
+}

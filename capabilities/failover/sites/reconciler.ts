@@ -1,0 +1,46 @@
+/** Reconciles spec.replicaOf: the replication link, and which of the two clusters accepts writes. */
+import { MYSQLRESTORE_KIND } from "../../../api/kinds/mysqlrestore";
+import { API_VERSION } from "../../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import { SERVICE_DEFINITIONS } from "../../../api/plan/services";
+import type { Reconciler } from "../../core/run/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import { reconcileReplicationLink } from "./reconcileLink";
+import { reconcileSiteRole } from "./reconcileRole";
+import { buildReplicaClusterConditions, buildReplicaClusterStatus } from "./status";
+
+/** Runs before the instances reconciler, so that the agents learn of the link in their first intent. */
+export const replicationLinkReconciler: Reconciler = {
+  name: "link",
+  rights: [
+    {
+      apiVersion: "apps/v1",
+      kinds: ["Deployment"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "runs the replication link of each replica cluster, and deletes it when the cluster is stopped or is no longer a replica",
+    },
+  ],
+  serves: [SERVICE_DEFINITIONS.link],
+  reconcile: reconcileReplicationLink,
+};
+
+/** Runs after the members reconciler. */
+export const replicaClusterReconciler: Reconciler = {
+  name: "sites",
+  rights: [
+    {
+      apiVersion: API_VERSION,
+      kinds: [MYSQLRESTORE_KIND],
+      verbs: ["get", "create"],
+      why: "creates a restore when a former writer can rejoin only by cloning the promoted cluster",
+    },
+  ],
+  only: "running",
+  reconcile: reconcileSiteRole,
+  conditions: buildReplicaClusterConditions,
+  status: buildReplicaClusterStatus,
+  // No watch event signals replication progress or a new primary in the other cluster, so the controller
+  // polls.
+  comeAgainMs: ({ replicaOf }) =>
+    replicaOf === undefined || replicaOf.state === "Following" ? undefined : REQUEUE_DEGRADED_MS,
+};

@@ -1,0 +1,86 @@
+/** Rejoins a cluster that a forced promotion deposed, as soon as both clusters have a primary. */
+import { readForcedDemotion } from "../../../api/kinds/deposed";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
+import { API_VERSION } from "../../../api/kinds/names";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import {
+  buildClusterRef,
+  createRemotePrimaryClient,
+  createPeerPrimaryClient,
+  createOwnPrimaryClient,
+  parseNamespacedClusterName,
+  type SitePrimaryClient,
+} from "../../core/run/siteClients";
+import { listUnreadyInstances, advanceSiteRejoin, type WriterSite } from "./rejoinProtocol";
+
+export async function rejoinDeposedCluster(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, members, kube, observed } = context;
+  const { epoch = 0, by = "" } = readForcedDemotion(cluster) ?? {};
+  const { leader } = members;
+  if (!leader) return {};
+  if ((leader.site?.taken?.epoch ?? -1) >= epoch) {
+    await kube.patch(buildClusterRef(context), { metadata: { annotations: { [ANNOTATION.deposed]: null } } });
+    return {};
+  }
+  // The ID is unknown if the other cluster does not exist or does not trust this one.
+  if (leader.site?.phase !== "returns" || observed.site?.followed.clusterId === undefined) return {};
+  const siteChange = await attemptRejoin(context, createOwnPrimaryClient(context, leader.name), {
+    by,
+    epoch,
+  });
+  return siteChange === undefined ? {} : { siteChange };
+}
+
+/** Returns a status message if the rejoin is not complete. */
+async function attemptRejoin(
+  context: ReconcileContext,
+  own: SitePrimaryClient | undefined,
+  { by, epoch }: { readonly by: string; readonly epoch: number },
+): Promise<string | undefined> {
+  const writer = own && (await findWriterSite(context, own, by));
+  if (!own || !writer) return `Waiting for ${by} to have a primary.`;
+  try {
+    const ids = [context.clusterId, ...context.formerClusterIds];
+    const { waitsFor, needsCopy } = await advanceSiteRejoin({ leader: own, ids, epoch }, writer);
+    if (needsCopy) return await cloneFromWriter(context, epoch);
+    return waitsFor && `Rejoining as a replica of ${by}. Waiting for ${waitsFor}.`;
+  } catch (error) {
+    return `Cannot rejoin as a replica of ${by} yet: ${getErrorMessage(error)}.`;
+  }
+}
+
+async function findWriterSite(
+  context: ReconcileContext,
+  own: SitePrimaryClient,
+  by: string,
+): Promise<WriterSite | undefined> {
+  const place = parseNamespacedClusterName(by);
+  if (!place) return { leader: createRemotePrimaryClient(own), absent: [], notesItself: true };
+  const { status } = (await context.kube.get<MySQLCluster>(buildClusterRef(place))) ?? {};
+  const leader = await createPeerPrimaryClient(context, place, status?.primary);
+  return leader && { leader, absent: listUnreadyInstances(status) };
+}
+
+/** Uses an in-place restore, which keeps the previous data until the user concludes it. */
+async function cloneFromWriter(
+  { kube, name: clusterName, namespace, members }: ReconcileContext,
+  epoch: number,
+): Promise<string> {
+  const name = `${clusterName}-return-${epoch}`;
+  const kind = { apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND };
+  const restore = await kube.get<MySQLRestore & KubeObject>({ ...kind, namespace, name });
+  const spec = { cluster: clusterName, followed: true, confirm: clusterName };
+  if (!restore) await kube.create({ ...kind, metadata: { name, namespace }, spec } as KubeObject);
+  const { phase, conditions = [] } = restore?.status ?? {};
+  const progress = conditions.find(({ type }) => type === "Complete")?.message ?? "";
+  const state = phase === "Failed" ? "has failed. Delete it to retry" : "is cloning the promoted cluster";
+  const cause = members.leader?.site?.problem ?? "this cluster cannot rejoin with its own data";
+  return `MySQLRestore ${name} ${state}. ${progress} Reason for the clone: ${cause}.`;
+}

@@ -1,0 +1,77 @@
+/**
+ * Coordinates with a site in another Kubernetes cluster, which has its own controller. Each controller
+ * instructs only its own leader, based on what that leader reads from the other site's primary
+ * (agent/site/remoteCluster.ts).
+ */
+import { formatForcedDemotion } from "../../../api/kinds/deposed";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { PROMOTION_REQUEST_TTL_MS, type SiteReplicationStatus } from "../../../api/wire/site";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import {
+  buildClusterRef,
+  createRemotePrimaryClient,
+  createOwnPrimaryClient,
+  type SitePrimaryClient,
+} from "../../core/run/siteClients";
+import { listUnreadyInstances, markDiscardedGtidsExecuted } from "./rejoinProtocol";
+import { switchOverSites, describeIncompleteSiteSwitchover } from "./siteSwitchover";
+
+/** Runs after the members reconciler. */
+export async function reconcileRemoteSite(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const { leader } = context.members;
+  const own = leader && createOwnPrimaryClient(context, leader.name);
+  if (!own || !leader.site) return {};
+  const siteChange = await advanceRoleChange(context, own, leader.site).catch(
+    (error: unknown) => `${getErrorMessage(error)}.`,
+  );
+  return siteChange === undefined ? {} : { siteChange };
+}
+
+/** Returns a sentence that explains why the role change is blocked, if it is. */
+async function advanceRoleChange(
+  context: ReconcileContext,
+  own: SitePrimaryClient,
+  site: SiteReplicationStatus,
+): Promise<string | undefined> {
+  const { cluster, kube, observed } = context;
+  const { name: by = "" } = observed.site ?? {};
+  const { phase, epoch, writer = "", far } = site;
+  if (phase === "follows" && cluster.spec.replicaOf === undefined)
+    await own.order({ do: "want", forMs: PROMOTION_REQUEST_TTL_MS });
+  if (phase === "returns") {
+    // The leader has discovered that this cluster was deposed. Any later leader must know that before it
+    // opens.
+    const annotations = { [ANNOTATION.deposed]: formatForcedDemotion({ epoch, writer, by }) };
+    await kube.patch(buildClusterRef(context), { metadata: { annotations } });
+  }
+  return phase === "writes" && cluster.spec.replicaOf ? reconcileAsWriter(context, own, far) : undefined;
+}
+
+async function reconcileAsWriter(
+  context: ReconcileContext,
+  own: SitePrimaryClient,
+  far: SiteReplicationStatus["far"],
+): Promise<string | undefined> {
+  const { name: by = "", followed } = context.observed.site ?? {};
+  if (far?.phase === "returns") return assistRejoin(context, own);
+  if (far?.asks !== true) return undefined;
+  const to = {
+    leader: createRemotePrimaryClient(own, { whileAsking: true }),
+    clusterId: followed?.clusterId ?? "",
+  };
+  return describeIncompleteSiteSwitchover(await switchOverSites(own, to), by);
+}
+
+async function assistRejoin(
+  { cluster, observed }: ReconcileContext,
+  own: SitePrimaryClient,
+): Promise<string | undefined> {
+  const { toNote = [] } = await createRemotePrimaryClient(own).order({ do: "await", gtids: "", forMs: 0 });
+  const waitsFor = await markDiscardedGtidsExecuted(toNote, {
+    leader: own,
+    absent: listUnreadyInstances(cluster.status),
+  });
+  return waitsFor && `${observed.site?.name} is rejoining as a replica. Waiting for ${waitsFor}.`;
+}

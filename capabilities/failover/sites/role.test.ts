@@ -1,0 +1,217 @@
+/** Tests site roles through full reconciliations of retail/shop, whose other site is east/shop. */
+import { beforeEach, describe, expect, test } from "vitest";
+import { readForcedDemotion } from "../../../api/kinds/deposed";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { parseDemotionLine, parseWriterEpochLine, type SiteReplicationStatus } from "../../../api/wire/site";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import {
+  addRemoteCluster,
+  EAST_CLUSTER_ID,
+  buildRemoteClusterRef,
+} from "../../../test/kit/controller/remoteSites";
+import { toDefaultedCluster } from "../../core/cluster/cluster";
+import { buildAgentIntent } from "../../core/cluster/intent";
+
+const ALONE = { trustedNamespaces: ["east"] };
+const REPLICA = { ...ALONE, replicaOf: { cluster: "shop", namespace: "east" } };
+const FOLLOWS: SiteReplicationStatus = {
+  phase: "follows",
+  epoch: 2,
+  writer: EAST_CLUSTER_ID,
+  isCurrent: true,
+};
+
+let w: ClusterTestHarness;
+let id: string;
+
+const myCnf = (): string =>
+  w.kube.find<KubeObject & { data: Record<string, string> }>("ConfigMap retail/shop-config")!.data["my.cnf"];
+const replicaStatus = () => w.cluster().status?.replicaOf;
+const promoted = (): SiteReplicationStatus => ({
+  phase: "writes",
+  epoch: 1,
+  writer: EAST_CLUSTER_ID,
+  taken: { epoch: 1, former: id },
+});
+
+function eastReports(status: SiteReplicationStatus): void {
+  w.agents.onSite = () => ({
+    status,
+    gtids: `${EAST_CLUSTER_ID}:1-7`,
+    missing: 0,
+    clusterUuids: [EAST_CLUSTER_ID],
+  });
+}
+
+async function runAs(site: SiteReplicationStatus, executed = `${EAST_CLUSTER_ID}:1-7`): Promise<void> {
+  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site, executed });
+  await w.run();
+  await w.run();
+}
+
+/** The volumes and Secrets remain; the object has neither annotations nor a status. */
+async function recreate(spec: MySQLClusterSpec): Promise<void> {
+  w.kube.put(buildSampleCluster(spec));
+  await w.run();
+  expect(w.cluster().status?.clusterId).toBe(id);
+}
+
+beforeEach(async () => {
+  w = new ClusterTestHarness();
+  await w.createReadyCluster(ALONE);
+  id = w.cluster().status?.clusterId ?? "";
+  addRemoteCluster(w);
+});
+
+describe("a cluster that is re-created on its volumes with replicaOf", () => {
+  const UNCONFIRMED = { phase: "unconfirmed", epoch: 0 };
+  beforeEach(() => recreate(REPLICA));
+
+  test("stays read-only while the other site is unreachable, until replicaOf is removed", async () => {
+    expect(parseWriterEpochLine(myCnf())).toBe(Infinity);
+    await runAs(UNCONFIRMED);
+    expect(w.agents.asked).not.toContain("reopen shop-0");
+    expect(replicaStatus()).toMatchObject({
+      state: "Waiting",
+      message: expect.stringContaining("remove spec.replicaOf"),
+    });
+    expect(w.condition("Available")).toMatchObject({ status: "False", reason: "ReadOnly" });
+    w.applySpec(ALONE);
+    await w.run();
+    expect(w.agents.asked).toContain("reopen shop-0");
+  });
+
+  test("is deposed if the other site's data record a forced promotion", async () => {
+    eastReports(promoted());
+    await runAs(UNCONFIRMED);
+    expect(readForcedDemotion(w.cluster())).toEqual({ epoch: 1, writer: EAST_CLUSTER_ID, by: "east/shop" });
+    expect(w.agents.asked).not.toContain("reopen shop-0");
+  });
+
+  test("opens if the other site still replicates from it", async () => {
+    eastReports({ phase: "follows", epoch: 0, writer: id });
+    await runAs(UNCONFIRMED);
+    expect(w.agents.asked).toContain("reopen shop-0");
+    await runAs({ phase: "writes", epoch: 0 });
+    expect(parseWriterEpochLine(myCnf())).toBe(0);
+  });
+
+  test("asks for a new copy if its volumes predate a planned switchover", async () => {
+    eastReports({ phase: "writes", epoch: 1, writer: EAST_CLUSTER_ID });
+    await runAs(UNCONFIRMED);
+    expect(w.agents.asked).not.toContain("reopen shop-0");
+    expect(replicaStatus()).toMatchObject({
+      state: "Stalled",
+      message: expect.stringContaining("followed: true"),
+    });
+  });
+});
+
+test.each([
+  ["deposes a cluster re-created from its old manifest", ALONE, { epoch: 1, writer: EAST_CLUSTER_ID }],
+  ["is ignored without the re-created cluster's consent", { allowedNamespaces: ["east"] }, undefined],
+])("the record of a forced promotion %s", async (_, spec, expected) => {
+  await w.kube.patch(buildRemoteClusterRef("east"), {
+    metadata: { annotations: { [ANNOTATION.tookOver]: `${id} 1` } },
+  });
+  await recreate(spec);
+  expect(parseDemotionLine(myCnf())).toEqual(expected);
+});
+
+test("deposes a writer that is already open beside the promoted site", async () => {
+  w.applySpec(REPLICA);
+  eastReports(promoted());
+  await runAs({ phase: "writes", epoch: 0 });
+  expect(parseDemotionLine(myCnf())).toEqual({ epoch: 1, writer: EAST_CLUSTER_ID });
+});
+
+test("a writer with a site in another Kubernetes cluster needs confirmation only after a stop", async () => {
+  const replicaOf = {
+    clusterId: EAST_CLUSTER_ID,
+    endpoints: [{ host: "db.east.example" }],
+    secretName: "east",
+  };
+  w.applySpec({ replicaOf });
+  await w.run();
+  expect(parseWriterEpochLine(myCnf())).toBe(0);
+  w.applySpec({ replicaOf, stopped: true });
+  await w.run();
+  w.applySpec({ replicaOf });
+  await w.run();
+  expect(parseWriterEpochLine(myCnf())).toBe(Infinity);
+});
+
+test("a writer does not switch over to a cluster that it has not consented to", async () => {
+  await w.kube.patchStatus(buildRemoteClusterRef("east"), {
+    replicaOf: { state: "Waiting", source: "retail/shop" },
+  });
+  eastReports({ phase: "follows", epoch: 0, writer: id });
+  w.applySpec({ replicaOf: REPLICA.replicaOf });
+  await runAs({ phase: "writes", epoch: 0 });
+  expect(w.agents.asked).not.toContain("close shop-0");
+  expect(replicaStatus()?.message).toContain("retail/shop to allow namespace east");
+  w.applySpec(REPLICA);
+  await w.run();
+  expect(w.agents.asked).toContain("give shop-0");
+});
+
+describe("a running replica cluster", () => {
+  const link = () => ["Deployment", "Secret"].filter((kind) => w.kube.find(`${kind} retail/shop-link`));
+
+  beforeEach(async () => {
+    w.applySpec(REPLICA);
+    eastReports({ phase: "writes", epoch: 2, writer: EAST_CLUSTER_ID });
+    await runAs(FOLLOWS, `${EAST_CLUSTER_ID}:1-7,${id}:1-3`);
+    expect(replicaStatus()?.state).toBe("Following");
+  });
+
+  test("records its epoch outside its volumes without replacing a pod, and never lowers it", async () => {
+    await runAs({ ...FOLLOWS, epoch: 0 });
+    expect(parseWriterEpochLine(myCnf())).toBe(3);
+    expect(w.listDeleteCalls("Pod")).toEqual([]);
+  });
+
+  test.each([
+    ["withdraws its consent", { trustedNamespaces: [] }],
+    ["changes to async", { topology: "async" }],
+  ])("has no link while its source %s", async (_, spec) => {
+    await w.kube.patch(buildRemoteClusterRef("east"), { spec });
+    await w.run();
+    expect(link()).toEqual([]);
+    expect(replicaStatus()?.state).toBe("Stalled");
+    expect(w.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
+    addRemoteCluster(w);
+    await w.run();
+    expect(link()).toEqual(["Deployment", "Secret"]);
+  });
+
+  test("does not report Following when its source is deleted", async () => {
+    await w.kube.delete(buildRemoteClusterRef("east"));
+    await w.run();
+    expect(replicaStatus()?.state).toBe("Waiting");
+  });
+
+  test("reports transactions that its source has lost", async () => {
+    await runAs(FOLLOWS, `${EAST_CLUSTER_ID}:1-9`);
+    expect(replicaStatus()).toMatchObject({
+      state: "Stalled",
+      message: expect.stringContaining(`${EAST_CLUSTER_ID}:8-9`),
+    });
+    expect(w.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
+  });
+});
+
+test("a group is not told to use several primaries while it is still a replica", () => {
+  const writersOf = (status: MySQLCluster["status"]) => {
+    const cluster = toDefaultedCluster({
+      ...buildSampleCluster({ topology: "group", group: { multiPrimary: true } }),
+      status,
+    });
+    return buildAgentIntent({ cluster, clusterId: id, formerClusterIds: [], initialised: true }, []).writers;
+  };
+  expect(writersOf({})).toBe("one");
+  expect(writersOf({ replicaOf: { state: "Waiting" } })).toBeUndefined();
+});

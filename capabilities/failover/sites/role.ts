@@ -1,0 +1,107 @@
+/** Establishes a cluster's role from the other site's data, and records it for pods that start later. */
+import { formatForcedDemotion } from "../../../api/kinds/deposed";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { formatWriterEpoch, readMinimumWriterEpoch, readForcedTakeover } from "../../../api/kinds/siteRole";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import {
+  detectForcedDemotion,
+  type DemotionNotice,
+  type SiteReplicationStatus,
+} from "../../../api/wire/site";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import { buildClusterRef, createOwnPrimaryClient } from "../../core/run/siteClients";
+import { decideSiteRole } from "./decideRole";
+import { findPeerSiteLeader } from "./peer";
+
+/** A replica becomes the writer only in a later epoch, even if its volumes are rolled back to an older copy. */
+export async function recordSiteRole(
+  context: ReconcileContext,
+  { phase, epoch, writer }: SiteReplicationStatus,
+): Promise<void> {
+  const recorded = readMinimumWriterEpoch(context.cluster);
+  if (phase === "writes" && recorded > 0) await annotate(context, ANNOTATION.writerEpoch, null);
+  if ((phase !== "follows" && phase !== "returns") || writer === undefined) return;
+  if (recorded === Infinity || recorded <= epoch)
+    await annotate(context, ANNOTATION.writerEpoch, formatWriterEpoch(epoch + 1));
+  if (epoch > (readForcedTakeover(context.cluster)?.epoch ?? Infinity))
+    await annotate(context, ANNOTATION.tookOver, null);
+}
+
+/** Opens an unconfirmed leader, deposes it, or reports why it stays read-only. */
+export async function establishSiteRole(
+  context: ReconcileContext,
+  leader: string,
+  own: SiteReplicationStatus,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, observed } = context;
+  const { name = "the other cluster", followed } = observed.site ?? {};
+  const role = decideSiteRole({
+    own,
+    ownIds: listOwnIds(context),
+    minimumWriterEpoch: readMinimumWriterEpoch(cluster),
+    hasReplicaOf: cluster.spec.replicaOf !== undefined,
+    peer: await readPeer(context, leader),
+    peerId: followed?.clusterId,
+  });
+  switch (role.is) {
+    case "deposed":
+      await depose(context, role.by);
+      return { siteChange: `${name} was promoted by force. This cluster is becoming its replica.` };
+    case "outdated":
+      return {
+        siteFault: `This cluster is read-only because its data are older than, or unrelated to, those of ${name}. Replace them with a MySQLRestore that has followed: true.`,
+      };
+    case "unknown":
+      return {
+        siteChange: `This cluster is read-only until the primary of ${name} confirms which site is the writer. If you are sure that no other site accepts writes, remove spec.replicaOf. To discard the data here instead, delete this cluster and its volumes and create it again.`,
+      };
+    case "writer":
+      try {
+        await createOwnPrimaryClient(context, leader)?.order({ do: "reopen", confirmedEpoch: own.epoch });
+        return { siteChange: "This cluster is confirmed as the writer and is opening." };
+      } catch (error) {
+        return {
+          siteChange: `This cluster is the writer but could not be opened yet: ${getErrorMessage(error)}.`,
+        };
+      }
+  }
+}
+
+/** Deposes a cluster that is already open although the other site's data record a forced promotion. */
+export async function deposeWriterIfReplaced(
+  context: ReconcileContext,
+  { name, site }: MemberStatus,
+): Promise<boolean> {
+  if (!site) return false;
+  const peer = await readPeer(context, name);
+  const deposition = peer && detectForcedDemotion(peer, { ids: listOwnIds(context), epoch: site.epoch });
+  if (deposition) await depose(context, deposition);
+  return deposition !== undefined;
+}
+
+const listOwnIds = ({ clusterId, formerClusterIds }: ReconcileContext): string[] => [
+  clusterId,
+  ...formerClusterIds,
+];
+
+async function readPeer(
+  context: ReconcileContext,
+  leader: string,
+): Promise<SiteReplicationStatus | undefined> {
+  const peer = await findPeerSiteLeader(context, leader);
+  const answer = await peer?.order({ do: "await", gtids: "", forMs: 0 }).catch(() => undefined);
+  return answer?.status;
+}
+
+const depose = (context: ReconcileContext, deposed: DemotionNotice): Promise<void> =>
+  annotate(
+    context,
+    ANNOTATION.deposed,
+    formatForcedDemotion({ ...deposed, by: context.observed.site?.name ?? "" }),
+  );
+
+async function annotate(context: ReconcileContext, key: string, value: string | null): Promise<void> {
+  await context.kube.patch(buildClusterRef(context), { metadata: { annotations: { [key]: value } } });
+}

@@ -1,0 +1,140 @@
+/**
+ * Switches the writer role from one cluster to another. No step leaves two writers
+ * (agent/site/interleavings.test.ts), and the controller may exit after any step. Until the site row names
+ * the new writer, the old writer reopens automatically. After that, the new writer opens automatically.
+ */
+import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../../api/mysql/gtid";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { formatCount } from "../../../lib/formatCount";
+import type { SitePrimaryClient } from "../../core/run/siteClients";
+import { findSiteDivergence } from "./divergence";
+
+export type SiteSwitchoverResult =
+  | { readonly is: "done" }
+  /** The target lags too much, so writes were not paused. `nearer` means that it is catching up. */
+  | { readonly is: "behind"; readonly missing: number; readonly nearer: boolean }
+  /** The switchover was aborted, and the old writer accepts writes. `reason` is a complete clause. */
+  | { readonly is: "putBack"; readonly reason: string }
+  /** The target may have been named as the writer, and opens as soon as it has replicated that change. */
+  | { readonly is: "named"; readonly reason: string };
+
+/** The old writer reopens after this long if the switchover does not complete. */
+const MAX_WRITE_PAUSE_MS = 10_000;
+/** The part of the pause in which the target may catch up. */
+const CATCH_UP_MS = 7_000;
+/** A switchover starts only if the target can catch up within this time, because clients wait for it. */
+export const MAX_SITE_SWITCHOVER_LAG_MS = 1_000;
+/**
+ * Limits one request to mark GTIDs as executed. Writes continue meanwhile, but other clusters wait for the
+ * controller.
+ */
+export const MARK_GTIDS_TIMEOUT_MS = 3_000;
+/** A target that is catching up may be close enough at the next check. */
+const MAX_LAG_CHECKS = 3;
+
+export async function switchOverSites(
+  from: SitePrimaryClient,
+  { leader: to, clusterId }: { readonly leader: SitePrimaryClient; readonly clusterId: string },
+): Promise<SiteSwitchoverResult> {
+  try {
+    const behind = await checkTargetLag(from, to);
+    if (behind !== undefined) return behind;
+  } catch (error) {
+    return { is: "putBack", reason: getErrorMessage(error) };
+  }
+  let targetOnlyGtids: string;
+  try {
+    const { gtids } = await from.order({ do: "close", forMs: MAX_WRITE_PAUSE_MS });
+    const { missing, gtids: targetGtids } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
+    targetOnlyGtids = formatGtidSet(subtractGtidSet(parseGtidSet(targetGtids), parseGtidSet(gtids)));
+    if (missing > 0)
+      throw new Error(
+        `the target was still missing ${formatCount(missing, "transaction")} after ${CATCH_UP_MS / 1_000} s`,
+      );
+  } catch (error) {
+    await from.order({ do: "reopen" }).catch(() => undefined); // The writer also reopens automatically.
+    return { is: "putBack", reason: getErrorMessage(error) };
+  }
+  return appointWriter(from, { leader: to, clusterId }, targetOnlyGtids);
+}
+
+async function appointWriter(
+  from: SitePrimaryClient,
+  { leader: to, clusterId }: { readonly leader: SitePrimaryClient; readonly clusterId: string },
+  targetOnlyGtids: string,
+): Promise<SiteSwitchoverResult> {
+  try {
+    const { gtids } = await from.order({ do: "give", to: clusterId, own: targetOnlyGtids });
+    const { status } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
+    return status.phase === "writes"
+      ? { is: "done" }
+      : { is: "named", reason: "the target has not opened for writes yet" };
+  } catch (error) {
+    return { is: "named", reason: getErrorMessage(error) };
+  }
+}
+
+/**
+ * Measures, while writes continue, how long the target needs to catch up. That predicts the write pause.
+ * Returns undefined if the pause would be short enough, and throws if the target is not replicating.
+ */
+async function checkTargetLag(
+  from: SitePrimaryClient,
+  to: SitePrimaryClient,
+): Promise<SiteSwitchoverResult | undefined> {
+  const missingCounts: number[] = [];
+  for (let attempt = 0; attempt < MAX_LAG_CHECKS; attempt++) {
+    const { gtids } = await from.order({ do: "await", gtids: "", forMs: 0 });
+    const {
+      status,
+      missing,
+      purged = "",
+      gtids: executed,
+    } = await to.order({ do: "await", gtids, forMs: MAX_SITE_SWITCHOVER_LAG_MS });
+    if (status.phase !== "follows")
+      throw new Error(`the target is not replicating (its site phase is "${status.phase}")`);
+    if (missing === 0) {
+      const divergence = await findSiteDivergence(executed, from);
+      if (divergence !== undefined) throw new Error(divergence);
+      return markPurgedGtidsExecuted(from, subtractGtidSet(parseGtidSet(purged), parseGtidSet(gtids)));
+    }
+    if (status.problem !== undefined) throw new Error(status.problem);
+    missingCounts.push(missing);
+  }
+  const [first = 0, last = 0] = [missingCounts[0], missingCounts.at(-1)];
+  return { is: "behind", missing: last, nearer: last < first };
+}
+
+/**
+ * Old transactions of the target's own agents may have been purged from its binary logs. The old writer has
+ * to mark them as executed, or it could never replicate from the target. Throws while some remain.
+ */
+async function markPurgedGtidsExecuted(from: SitePrimaryClient, purged: GtidSet): Promise<undefined> {
+  if (purged.size === 0) return;
+  const { missing } = await from.order({
+    do: "note",
+    gtids: formatGtidSet(purged),
+    forMs: MARK_GTIDS_TIMEOUT_MS,
+  });
+  if (missing > 0)
+    throw new Error(
+      `this cluster still has to mark ${formatCount(missing, "purged internal transaction")} of the target as executed`,
+    );
+}
+
+/** Returns a status message, or undefined if the switchover to `target` is complete. */
+export function describeIncompleteSiteSwitchover(
+  outcome: SiteSwitchoverResult,
+  target: string,
+): string | undefined {
+  if (outcome.is === "done") return undefined;
+  if (outcome.is === "named")
+    return `${target} may already be the writer, but the switchover is not confirmed: ${outcome.reason}.`;
+  if (outcome.is === "putBack") return `Cannot switch over to ${target} yet: ${outcome.reason}.`;
+  const { missing, nearer } = outcome;
+  const condition = `The switchover starts when it can catch up within ${MAX_SITE_SWITCHOVER_LAG_MS / 1_000} s.`;
+  const trend = nearer
+    ? "The lag is decreasing."
+    : "The lag is not decreasing, so reduce the write load temporarily.";
+  return `${target} is ${formatCount(missing, "transaction")} behind. ${condition} ${trend}`;
+}

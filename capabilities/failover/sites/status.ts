@@ -1,0 +1,197 @@
+/** Builds `status.replicaOf` and the conditions of a replica cluster. Pure. */
+import { readForcedDemotion } from "../../../api/kinds/deposed";
+import {
+  replicatesFromArchive,
+  replicatesFromRemoteCluster,
+  isExternalSourceName,
+  replicatesFromExternalServer,
+} from "../../../api/kinds/externalSource";
+import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
+import { countGtids, parseGtidSet, subtractGtidSet } from "../../../api/mysql/gtid";
+import type { SiteReplicationStatus } from "../../../api/wire/site";
+import { formatCount } from "../../../lib/formatCount";
+import { getMaxReplicaLagMs } from "../../core/cluster/cluster";
+import {
+  falseCondition,
+  stalledCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+  type ClusterStatus,
+} from "../../core/run/status/facts";
+
+type ReplicaOfStatus = NonNullable<ClusterStatus["replicaOf"]>;
+
+/** Omits `replicaOf` if the cluster is not a replica and is not configured to become one. */
+export function buildReplicaClusterStatus(facts: ClusterStatusContext): Partial<ClusterStatus> {
+  const { cluster, members } = facts;
+  const own = members.leader?.site;
+  const follows = own === undefined ? mayStillBeReplica(facts) : own.phase !== "writes";
+  if (cluster.spec.replicaOf === undefined && !follows && !readForcedDemotion(cluster)) return {};
+  const missing = countMissingTransactions(facts);
+  const source = getSourceName(facts);
+  const { differs } = facts.observed.secrets ?? {};
+  const message = buildMessage(facts, missing);
+  return {
+    replicaOf: {
+      state: determineState(facts, missing),
+      ...(source !== undefined && { source }),
+      ...reportLag(own),
+      ...reportDiscardedTransactions(facts),
+      ...(differs !== undefined && { secrets: differs }),
+      ...(message !== undefined && { message: message.slice(0, 1_000) }),
+    },
+  };
+}
+
+/**
+ * Used while no primary reports the site's role. This status keeps the link running (sourceCluster.ts).
+ * Without the link, the row that names this cluster as the writer would never arrive, and neither cluster
+ * would accept writes.
+ */
+const mayStillBeReplica = ({ cluster, members, observed }: ClusterStatusContext): boolean =>
+  cluster.status?.replicaOf !== undefined && (members.leader === undefined || observed.site !== undefined);
+
+const getSourceName = ({ cluster, observed }: ClusterStatusContext): string | undefined =>
+  observed.site?.name ?? cluster.status?.replicaOf?.source;
+
+const reportLag = (own: SiteReplicationStatus | undefined): Pick<ReplicaOfStatus, "lag"> =>
+  own?.lagMs === undefined ? {} : { lag: `${own.lagMs}ms` };
+
+/**
+ * Keeps the last value while there is no primary to report it, and while the data from before a clone is
+ * retained.
+ */
+function reportDiscardedTransactions({
+  cluster,
+  members: { leader },
+  observed,
+}: ClusterStatusContext): Pick<ReplicaOfStatus, "givenUp"> {
+  const { givenUp: before } = cluster.status?.replicaOf ?? {};
+  const { phase, problem, givenUp: reported } = leader?.site ?? {};
+  const duringClone = phase === "returns" && problem !== undefined ? problem : before;
+  const givenUp = observed.exchange?.follows ? duringClone : leader ? reported : before;
+  return givenUp === undefined ? {} : { givenUp: givenUp.slice(0, 1_000) };
+}
+
+function determineState(facts: ClusterStatusContext, missing: number): ReplicaOfStatus["state"] {
+  const { members, observed } = facts;
+  const own = members.leader?.site;
+  if (own === undefined) return "Waiting";
+  if (observed.siteFault !== undefined && own.phase !== "writes") return "Stalled";
+  if (own.phase === "unconfirmed") return "Waiting";
+  if (own.phase === "returns") return own.problem === undefined ? "Returning" : "Stalled";
+  if (own.phase === "writes") return "Writing";
+  if (own.phase !== "follows") return "HandingOver";
+  return determineReplicaState(facts, own, missing);
+}
+
+function determineReplicaState(
+  { cluster, observed }: ClusterStatusContext,
+  own: SiteReplicationStatus,
+  missing: number,
+): ReplicaOfStatus["state"] {
+  // The cluster is about to become the writer. No watch event signals that, and this state is polled.
+  if (cluster.spec.replicaOf === undefined) return "Waiting";
+  if (observed.site?.waitsFor !== undefined && own.problem === undefined) return "Waiting";
+  if (own.isCurrent === true && missing === 0) return "Following";
+  return own.problem === undefined ? "CatchingUp" : "Stalled";
+}
+
+/** Compares this cluster with the GTID set that the source last reported. */
+function countMissingTransactions({ cluster, members, observed: { site } }: ClusterStatusContext): number {
+  const { executed, site: own } = members.leader ?? {};
+  if (own?.archive) return 0;
+  if (site?.executed === undefined || executed === undefined || getReplicaClusterDelayMs(cluster.spec) > 0)
+    return 0;
+  return countGtids(subtractGtidSet(parseGtidSet(site.executed), parseGtidSet(executed)));
+}
+
+function buildMessage(facts: ClusterStatusContext, missing: number): string | undefined {
+  const { cluster, members, observed } = facts;
+  const { phase, problem } = members.leader?.site ?? {};
+  const reported = describeBlocker(observed) ?? problem;
+  if (reported !== undefined) return reported;
+  if (phase === "returns")
+    return `Discarding the transactions that ${getSourceName(facts)} does not have, in order to rejoin as its replica.`;
+  if (phase === undefined && readForcedDemotion(cluster))
+    return `${getSourceName(facts)} was promoted by force. This cluster will become its replica once it has a primary again.`;
+  if (phase === "writes") return describeWriter(facts);
+  return phase === "follows" ? describeReplica(facts, missing) : undefined;
+}
+
+function describeBlocker({
+  site,
+  restoring,
+  siteFault,
+  siteChange,
+}: ClusterStatusContext["observed"]): string | undefined {
+  if (site?.waitsFor !== undefined) return `Waiting for ${site.waitsFor}. ${siteChange ?? ""}`.trim();
+  return restoring?.message ?? siteFault ?? siteChange;
+}
+
+function describeWriter(facts: ClusterStatusContext): string | undefined {
+  const { spec } = facts.cluster;
+  if (replicatesFromExternalServer(spec) || replicatesFromArchive(spec))
+    return "This cluster has been promoted. Remove spec.replicaOf.";
+  if (!replicatesFromRemoteCluster(spec)) return undefined;
+  const { problem } = facts.members.leader?.site?.far ?? {};
+  const unknown = problem === undefined ? "" : ` The state of that cluster is unknown: ${problem}.`;
+  return `This cluster accepts writes until ${getSourceName(facts)} is promoted.${unknown}`;
+}
+
+function describeReplica(facts: ClusterStatusContext, missing: number): string | undefined {
+  const { cluster } = facts;
+  const { archive } = facts.members.leader?.site ?? {};
+  if (archive?.until !== undefined)
+    return `Replicating from the binary log archive. This cluster has the transactions committed up to ${archive.until}.`;
+  if (archive) return "Replicating from the binary log archive.";
+  if (missing > 0) return `This cluster is ${formatCount(missing, "transaction")} behind its source.`;
+  if (cluster.spec.replicaOf !== undefined) return undefined;
+  const other = getSourceName(facts) ?? "the other cluster";
+  if (isExternalSourceName(getSourceName(facts)))
+    return `Removing spec.replicaOf does not cut over from ${other}. Restore the field, then run a promote operation.`;
+  return `To complete the promotion, set spec.replicaOf of ${other} to this cluster.`;
+}
+
+/**
+ * A healthy archive can appear this far behind, because it rarely records its position while the source is
+ * idle.
+ */
+const ARCHIVE_LAG_TOLERANCE_MS = 300_000;
+
+export function buildReplicaClusterConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
+  const own = facts.members.leader?.site;
+  const { siteFault } = facts.observed;
+  if (siteFault !== undefined && own && own.phase !== "writes")
+    return [falseCondition("Replicating", "Broken", siteFault)];
+  if (own?.phase !== "follows" && own?.phase !== "returns") return [];
+  const source = getSourceName(facts) ?? "the other cluster";
+  if (own.problem !== undefined)
+    return [
+      falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${own.problem}.`),
+      ...reportApplierError(own, source),
+    ];
+  const { lagMs = 0 } = own;
+  return lagMs >
+    getMaxReplicaLagMs(facts.cluster) +
+      getReplicaClusterDelayMs(facts.cluster.spec) +
+      (own.archive ? ARCHIVE_LAG_TOLERANCE_MS : 0)
+    ? [
+        falseCondition(
+          "Replicating",
+          "Lagging",
+          `Replication is ${Math.round(lagMs / 1_000)} s behind ${source}.`,
+        ),
+      ]
+    : [];
+}
+
+function reportApplierError(
+  { hasApplierError, problem }: SiteReplicationStatus,
+  source: string,
+): readonly ConditionFinding[] {
+  if (hasApplierError !== true) return [];
+  const remedy =
+    "The primary's log has the full error. Remove the cause (the transaction is retried at least once a minute), or create this cluster again from a new copy.";
+  return [stalledCondition("Broken", `Replication from ${source} has stopped: ${problem}. ${remedy}`)];
+}

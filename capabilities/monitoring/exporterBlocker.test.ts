@@ -1,0 +1,104 @@
+import { expect, test } from "vitest";
+import type { Pod } from "../../lib/kube/objects";
+import { findExporterBlocker } from "./exporterBlocker";
+
+const now = new Date("2026-11-21T12:00:00Z");
+const pod = (status: object): Pod => ({
+  apiVersion: "v1",
+  kind: "Pod",
+  metadata: { name: "shop-exporter-1", namespace: "retail" },
+  status,
+});
+const container = (name: string, more: object) => ({ name, restartCount: 0, ...more });
+const waiting = (reason: string, message?: string) => ({ state: { waiting: { reason, message } } });
+const ended = { lastState: { terminated: { exitCode: 1, reason: "Error" } } };
+const since = (startedAt: string) => ({ state: { running: { startedAt } } });
+const refused = (status: string) => ({
+  conditions: [{ type: "ReplicaFailure", status, message: 'pods "x" is forbidden: exceeded quota: q.' }],
+});
+const LOOP =
+  "exporter pod shop-exporter-1 to start: container exporter keeps crashing (Error, exit code 1). Check its log: kubectl logs shop-exporter-1 -c exporter --previous";
+const NO_IMAGE =
+  "exporter pod shop-exporter-1 to start: corp/exporter:1: not found. Check spec.monitoring.exporter.image and spec.imagePullSecrets";
+
+test.each<[string, object, object, string | undefined]>([
+  [
+    "ignores a running container",
+    { containerStatuses: [container("exporter", since("2026-11-21T11:59:59Z"))] },
+    {},
+    undefined,
+  ],
+  [
+    "ignores a container that is being created",
+    { containerStatuses: [container("exporter", waiting("ContainerCreating"))] },
+    {},
+    undefined,
+  ],
+  [
+    "reports an image pull error",
+    { containerStatuses: [container("exporter", waiting("ErrImagePull", "corp/exporter:1: not found"))] },
+    {},
+    NO_IMAGE,
+  ],
+  [
+    "reports the same image pull error during backoff",
+    {
+      containerStatuses: [
+        container(
+          "exporter",
+          waiting(
+            "ImagePullBackOff",
+            'Back-off pulling image "corp/exporter:1": ErrImagePull: corp/exporter:1: not found',
+          ),
+        ),
+      ],
+    },
+    {},
+    NO_IMAGE,
+  ],
+  [
+    "reports an unschedulable pod",
+    { conditions: [{ type: "PodScheduled", status: "False", message: "0/3 nodes are available." }] },
+    {},
+    "exporter pod shop-exporter-1 to start: 0/3 nodes are available",
+  ],
+  [
+    "reports a crash loop",
+    {
+      containerStatuses: [
+        container("exporter", { ...waiting("CrashLoopBackOff", "back-off 40s"), ...ended }),
+      ],
+    },
+    {},
+    LOOP,
+  ],
+  [
+    "reports a crash loop while the container is briefly running",
+    {
+      containerStatuses: [
+        container("exporter", { ...since("2026-11-21T11:59:50Z"), ...ended, restartCount: 5 }),
+      ],
+    },
+    {},
+    LOOP,
+  ],
+  [
+    "ignores a container that has recovered from a crash loop",
+    {
+      containerStatuses: [
+        container("exporter", { ...since("2026-11-21T11:50:00Z"), ...ended, restartCount: 5 }),
+      ],
+    },
+    {},
+    undefined,
+  ],
+  [
+    "reports an exceeded quota",
+    {},
+    refused("True"),
+    'Kubernetes to create the exporter pod: pods "x" is forbidden: exceeded quota: q',
+  ],
+  ["ignores a quota that has been raised", {}, refused("False"), undefined],
+])("findExporterBlocker %s", (_, podStatus, deploymentStatus, expected) =>
+  expect(findExporterBlocker({ status: deploymentStatus }, [pod(podStatus)], now)).toBe(expected),
+);

@@ -1,0 +1,54 @@
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { expectToMatchGoldenFile, buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import { OPERATOR_POD_LABELS } from "../../../cli/install/manifest";
+import { buildInstanceNetworkPolicy } from "./policy";
+
+const place = {
+  cluster: buildSampleCluster(),
+  name: "shop",
+  namespace: "retail",
+  clusterDomain: "cluster.local",
+};
+const golden = (name: string): string => join(__dirname, "testdata", name);
+const POLICY = "NetworkPolicy retail/shop";
+let w: ClusterTestHarness;
+
+beforeEach(() => void (w = new ClusterTestHarness()));
+
+test("the default policy opens MySQL and metrics to all, and the agent port only to members and the controller", () => {
+  expectToMatchGoldenFile([buildInstanceNetworkPolicy(place, {})], golden("policy.yaml"));
+});
+
+test("a policy that restricts clients and monitoring still allows members and backup Jobs", () => {
+  const clients = [
+    { namespaceSelector: { matchLabels: { team: "retail" } } },
+    { ipBlock: { cidr: "10.0.0.0/8" } },
+  ];
+  const monitoring = [
+    { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "monitoring" } } },
+  ];
+  expectToMatchGoldenFile([buildInstanceNetworkPolicy(place, { clients, monitoring })], golden("named.yaml"));
+});
+
+test("the policy selects the controller by the labels of its installed pods", () => {
+  const [, agents] = buildInstanceNetworkPolicy(place, {}).spec?.ingress ?? [];
+  const labels = agents?.from?.map(({ podSelector }) => podSelector?.matchLabels);
+  expect(OPERATOR_POD_LABELS.watcher).toMatchObject(labels?.[1] ?? { none: true });
+});
+
+test("creates the NetworkPolicy when enabled and deletes it when disabled", async () => {
+  await w.createReadyCluster();
+  expect(w.kube.find(POLICY)).toBeUndefined();
+  for (const [networkPolicy, isThere] of [
+    [{}, true],
+    [{ enabled: false }, false],
+    [{}, true],
+    [undefined, false],
+  ] as const) {
+    w.applySpec({ ...(networkPolicy && { networkPolicy }) });
+    await w.run();
+    expect(w.kube.find(POLICY) !== undefined).toBe(isThere);
+  }
+});

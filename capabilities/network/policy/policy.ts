@@ -1,0 +1,104 @@
+/**
+ * Builds a cluster's NetworkPolicies. Only members and the controller may reach the agent port, because any
+ * client could overload the event loop that renews the lease. Probes come from the node, which policies never
+ * block.
+ */
+import type {
+  V1NetworkPolicy,
+  V1NetworkPolicyIngressRule,
+  V1NetworkPolicyPeer,
+} from "@kubernetes/client-node";
+import { MYSQL_ADMIN_PORT, AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import { buildClusterLabels, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
+import { PROXY_PORTS } from "../../../api/wire/proxy";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
+import type { ClusterLocation } from "../../core/run/context";
+
+const controllerPeer: V1NetworkPolicyPeer = {
+  namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": CONTROLLER_PODS.namespace } },
+  podSelector: { matchLabels: { app: CONTROLLER_PODS.app } },
+};
+
+type PolicySpec = NonNullable<MySQLClusterSpec["networkPolicy"]>;
+/** Passes the user's peers through unchanged. The API server validates them. */
+const toPolicyPeers = (from: PolicySpec["clients"]): readonly V1NetworkPolicyPeer[] | undefined =>
+  from as readonly V1NetworkPolicyPeer[] | undefined;
+
+/** Applies the MySQL port's client restrictions to the proxies, so that they cannot be used to bypass it. */
+export function buildProxyNetworkPolicy(
+  { cluster, name, namespace }: ClusterLocation,
+  wanted: PolicySpec,
+): TypedKubeObject<V1NetworkPolicy> {
+  const [clients, monitoring] = [toPolicyPeers(wanted.clients), toPolicyPeers(wanted.monitoring)];
+  const open = (ports: readonly number[], from?: readonly V1NetworkPolicyPeer[]) => ({
+    ports: ports.map((port) => ({ protocol: "TCP", port })),
+    ...(from && { from: [...from] }),
+  });
+  const { write, read, split, announced, metrics } = PROXY_PORTS;
+  return {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "NetworkPolicy",
+    metadata: {
+      name: resourceNames.proxy(name),
+      namespace,
+      labels: buildClusterLabels(name, "network"),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
+    spec: {
+      podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "proxy" } },
+      policyTypes: ["Ingress"],
+      ingress: [open([write, read, split, announced], clients), open([metrics], monitoring)],
+    },
+  };
+}
+
+/** Selects the link and restore pods of replica clusters in the given namespaces. */
+function buildReplicaClusterPeers(values: readonly string[]): V1NetworkPolicyPeer[] {
+  if (values.length === 0) return [];
+  const named = {
+    matchExpressions: [{ key: "kubernetes.io/metadata.name", operator: "In", values: [...values] }],
+  };
+  const podSelector = {
+    matchLabels: { [LABEL.managedBy]: MANAGER_NAME },
+    matchExpressions: [{ key: LABEL.component, operator: "In", values: ["link", "restore"] }],
+  };
+  return [{ namespaceSelector: values.includes("*") ? {} : named, podSelector }];
+}
+
+export function buildInstanceNetworkPolicy(
+  { cluster, name, namespace }: ClusterLocation,
+  wanted: PolicySpec,
+  allowedNamespaces: readonly string[] = [],
+): TypedKubeObject<V1NetworkPolicy> {
+  const [clients, monitoring] = [toPolicyPeers(wanted.clients), toPolicyPeers(wanted.monitoring)];
+  const members: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.cluster]: name } } };
+  // Backup Jobs and the other pods that Porpoise runs in this namespace.
+  const helpers: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER_NAME } } };
+  const open = (port: number, from?: readonly V1NetworkPolicyPeer[]): V1NetworkPolicyIngressRule => ({
+    ports: [{ protocol: "TCP", port }],
+    ...(from && { from: [...from] }),
+  });
+  return {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "NetworkPolicy",
+    metadata: {
+      name: resourceNames.networkPolicy(name),
+      namespace,
+      labels: buildClusterLabels(name, "network"),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
+    spec: {
+      podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "instance" } },
+      policyTypes: ["Ingress"],
+      ingress: [
+        open(MYSQL_PORT, clients && [members, helpers, ...clients]),
+        open(AGENT_PORT, [members, controllerPeer]),
+        open(AGENT_HEALTH_PORT, monitoring && [members, controllerPeer, ...monitoring]),
+        // Members connect to each other on this port when the MySQL port serves an external certificate.
+        open(MYSQL_ADMIN_PORT, [members, helpers, ...buildReplicaClusterPeers(allowedNamespaces)]),
+      ],
+    },
+  };
+}

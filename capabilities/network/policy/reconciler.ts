@@ -1,0 +1,42 @@
+/**
+ * The reconciler for `spec.networkPolicy`, which is opt-in (docs/adr/0013-network-policies-are-asked-for.md).
+ */
+import { listAllowedNamespaces } from "../../../api/kinds/allowedNamespaces";
+import { resourceNames } from "../../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import type { Reconciler } from "../../core/run/reconciler";
+import { getClusterLocation, type ReconcileContext } from "../../core/run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
+import { deleteOwnedObject } from "../../core/run/ownedObject";
+import { areProxiesEnabledOrPresent } from "../../core/run/proxies";
+import { buildInstanceNetworkPolicy, buildProxyNetworkPolicy } from "./policy";
+
+export const networkPolicyReconciler: Reconciler = {
+  name: "network",
+  rights: [
+    {
+      apiVersion: "networking.k8s.io/v1",
+      kinds: ["NetworkPolicy"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "restricts connections to the pods of clusters with `spec.networkPolicy`",
+    },
+  ],
+  reconcile,
+};
+
+async function reconcile(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const { networkPolicy: wanted } = context.cluster.spec;
+  const place = getClusterLocation(context);
+  const isWanted = wanted !== undefined && wanted.enabled !== false;
+  const proxies =
+    isWanted && (await areProxiesEnabledOrPresent(context)) ? [buildProxyNetworkPolicy(place, wanted)] : [];
+  if (proxies.length === 0) await deletePolicy(context, resourceNames.proxy(context.name));
+  if (!isWanted) await deletePolicy(context, resourceNames.networkPolicy(context.name));
+  const policies = isWanted
+    ? [buildInstanceNetworkPolicy(place, wanted, listAllowedNamespaces(context.cluster)), ...proxies]
+    : [];
+  return policies.length === 0 ? {} : appendNameConflicts(context, await context.applier.applyAll(policies));
+}
+
+const deletePolicy = (context: ReconcileContext, name: string): Promise<void> =>
+  deleteOwnedObject(context, { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", name });

@@ -1,0 +1,189 @@
+/**
+ * Builds the proxy Deployment and its PodDisruptionBudget. Each pod runs the upstream proxy image and
+ * Porpoise's sidecar (workloads/proxy), which supplies the backends. The pod template does not depend on the cluster's
+ * members.
+ */
+import type {
+  V1Affinity,
+  V1Deployment,
+  V1PodDisruptionBudget,
+  V1ResourceRequirements,
+} from "@kubernetes/client-node";
+import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import { AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import { PROXY_PATHS, PROXY_PORTS, type ProxySidecarConfig } from "../../../api/wire/proxy";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
+import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
+import {
+  buildPodTemplate,
+  buildLostNodeTolerations,
+  inheritMemberPodOptions,
+  type BundleContainerDefinition,
+  type UserPodOptions,
+} from "../../core/cluster/pods/pod";
+import type { ControllerSettings } from "../../core/cluster/settings";
+import { PROXY_SIDECAR_NAME, type ProxySpec, type ProxyDeploymentInput, type ProxyKind } from "./kind";
+
+export type Deployment = TypedKubeObject<V1Deployment>;
+
+export const PROXY_COMPONENT = "proxy";
+/** Draining client connections takes at most 13 s. */
+const GRACE_SECONDS = 30;
+/**
+ * A rollout does not wait for a terminating pod, which may use its whole grace period. With this delay it is
+ * gone before the next one begins to drain.
+ */
+const MIN_READY_SECONDS = GRACE_SECONDS + 10;
+const DEFAULT_PROXY_INSTANCES = 2;
+
+const SIDECAR_RESOURCES: V1ResourceRequirements = {
+  requests: { cpu: "10m", memory: "48Mi" },
+  limits: { cpu: "500m", memory: "128Mi" },
+};
+
+/**
+ * During the Kubernetes default of five minutes, a second node failure could take down the remaining proxy.
+ */
+const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(30);
+
+export const buildProxyPodLabels = (clusterName: string) => ({
+  [LABEL.cluster]: clusterName,
+  [LABEL.component]: PROXY_COMPONENT,
+});
+
+export function buildProxySidecarConfig(input: ProxyDeploymentInput): ProxySidecarConfig {
+  const { cluster, clusterId, kind } = input;
+  const { name: clusterName, namespace = "" } = cluster.metadata;
+  return {
+    clusterId,
+    hosts: [`${resourceNames.instancesService(clusterName)}.${namespace}.svc`],
+    healthPort: AGENT_HEALTH_PORT,
+    mysqlPort: MYSQL_PORT,
+    ...kind.buildSidecarSettings(input),
+    listen: { port: PROXY_PORTS.guide },
+  };
+}
+
+export function buildProxyDeployment(input: ProxyDeploymentInput, settings: ControllerSettings): Deployment {
+  const { cluster, proxy, kind } = input;
+  const { name: clusterName, namespace } = cluster.metadata;
+  const labels = buildClusterLabels(clusterName, PROXY_COMPONENT);
+  const { pod = {} } = proxy;
+  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster, pod);
+  const [container, ...beside] = kind.buildContainers(input, settings.images);
+  return {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata: {
+      name: resourceNames.proxy(clusterName),
+      namespace,
+      labels,
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
+    spec: {
+      replicas: isStopRequested(cluster) ? 0 : (proxy.instances ?? DEFAULT_PROXY_INSTANCES),
+      revisionHistoryLimit: 0,
+      minReadySeconds: MIN_READY_SECONDS,
+      // An old pod stays until its replacement is ready, so an invalid configuration causes no outage.
+      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+      selector: { matchLabels: buildProxyPodLabels(clusterName) },
+      template: buildPodTemplate({
+        settings,
+        metadata: {
+          labels,
+          annotations: {
+            [ANNOTATION.job]: JSON.stringify(buildProxySidecarConfig(input)),
+            ...kind.buildConfigFiles(input),
+            "prometheus.io/scrape": "true",
+            "prometheus.io/port": String(PROXY_PORTS.metrics),
+            "prometheus.io/path": "/metrics",
+          },
+        },
+        recipe: {
+          cluster,
+          ...buildAffinity(clusterName, pod),
+          options: {
+            ...options,
+            tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
+            topologySpreadConstraints:
+              pod.topologySpreadConstraints ?? buildSpreadConstraints(clusterName, pod),
+          },
+          account: {
+            automountServiceAccountToken: false,
+            ...(pod.serviceAccountName !== undefined && { serviceAccountName: pod.serviceAccountName }),
+          },
+          graceSeconds: pod.terminationGracePeriodSeconds ?? GRACE_SECONDS,
+          container,
+          beside: [...beside, buildSidecarContainer(kind)],
+        },
+      }),
+    },
+  };
+}
+
+type ProxyPodSpec = NonNullable<ProxySpec["pod"]>;
+
+const HOSTNAME_LABEL = "kubernetes.io/hostname";
+
+const buildAffinityTerm = (clusterName: string, { topologyKey = HOSTNAME_LABEL }: ProxyPodSpec) => ({
+  labelSelector: { matchLabels: buildProxyPodLabels(clusterName) },
+  topologyKey,
+});
+
+/** Spreading is only preferred, so the proxies can also run on a single node. */
+function buildSpreadConstraints(
+  clusterName: string,
+  pod: ProxyPodSpec,
+): UserPodOptions["topologySpreadConstraints"] {
+  if ((pod.antiAffinity ?? "preferred") !== "preferred") return undefined;
+  return [{ ...buildAffinityTerm(clusterName, pod), maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" }];
+}
+
+function buildAffinity(clusterName: string, pod: ProxyPodSpec): { readonly affinity?: V1Affinity } {
+  const own = pod.affinity as V1Affinity | undefined;
+  if (pod.antiAffinity !== "required") return own ? { affinity: own } : {};
+  const { requiredDuringSchedulingIgnoredDuringExecution: required = [] } = own?.podAntiAffinity ?? {};
+  const podAntiAffinity = {
+    ...own?.podAntiAffinity,
+    requiredDuringSchedulingIgnoredDuringExecution: [buildAffinityTerm(clusterName, pod), ...required],
+  };
+  return { affinity: { ...own, podAntiAffinity } };
+}
+
+const buildSidecarContainer = ({ forGuide = [] }: ProxyKind): BundleContainerDefinition => ({
+  name: PROXY_SIDECAR_NAME,
+  runsOn: "porpoise",
+  program: {
+    bundle: "guide.js",
+    nodeOptions: ["--max-semi-space-size=1"],
+    words: [`${PROXY_PATHS.config}/guide.json`],
+    files: ["node", "guide.js"],
+  },
+  env: [],
+  resources: SIDECAR_RESOURCES,
+  probes: { readinessProbe: { httpGet: { path: "/healthz", port: PROXY_PORTS.guide }, periodSeconds: 2 } },
+  ending: { terminationMessagePolicy: "FallbackToLogsOnError" },
+  volumes: [
+    { volumes: [], mounts: [{ name: "config", mountPath: PROXY_PATHS.config, readOnly: true }] },
+    { volumes: [], mounts: [{ name: "run", mountPath: PROXY_PATHS.run }, ...forGuide] },
+  ],
+});
+
+/** Lets a node drain evict only one proxy at a time. */
+export function buildProxyDisruptionBudget(
+  cluster: DefaultedCluster,
+): TypedKubeObject<V1PodDisruptionBudget> {
+  const { name: clusterName, namespace } = cluster.metadata;
+  return {
+    apiVersion: "policy/v1",
+    kind: "PodDisruptionBudget",
+    metadata: {
+      name: resourceNames.proxy(clusterName),
+      namespace,
+      labels: buildClusterLabels(clusterName, PROXY_COMPONENT),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
+    spec: { maxUnavailable: 1, selector: { matchLabels: buildProxyPodLabels(clusterName) } },
+  };
+}

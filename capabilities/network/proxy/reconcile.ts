@@ -1,0 +1,130 @@
+/**
+ * Reconciles a cluster's proxies. The Services reconciler decides whether the main Service routes to them.
+ */
+import { createHash, X509Certificate } from "node:crypto";
+import { resourceNames } from "../../../api/kinds/names";
+import type { Pod, Secret } from "../../../lib/kube/objects";
+import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../../core/cluster/clientCaBundle";
+import { findPodProblem } from "../../core/cluster/podProblem";
+import { decodeSecretValue } from "../../core/cluster/secrets";
+import type { ReconcileContext } from "../../core/run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
+import { deleteOwnedObject } from "../../core/run/ownedObject";
+import {
+  isMainServiceRoutedToProxies,
+  getProxyDeploymentRef,
+  readProxyDeployment,
+} from "../../core/run/proxies";
+import { buildProxyDisruptionBudget, buildProxyDeployment, buildProxyPodLabels } from "./deployment";
+import type { ProxyCertificateInfo, ProxySpec, ProxyKind } from "./kind";
+import { getProxyKind } from "./kinds";
+
+/**
+ * How long disabled proxies keep running after the main Service stops routing to them. DNS resolvers cache
+ * names for 30 s, and some clients for longer.
+ */
+export const PROXY_REMOVAL_DELAY_MS = 120_000;
+
+/** When each cluster's proxies were disabled, in Unix milliseconds, by "namespace/name". */
+export type ProxyDisabledTimes = Map<string, number>;
+
+export async function reconcileProxies(
+  context: ReconcileContext,
+  disabledTimes: ProxyDisabledTimes,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, name, namespace, now } = context;
+  const { proxy = {} } = cluster.spec;
+  const kind = getProxyKind(proxy);
+  const key = `${namespace}/${name}`;
+  if (kind !== undefined) {
+    disabledTimes.delete(key);
+    return applyProxies(context, proxy, kind);
+  }
+  if ((await readProxyDeployment(context)) === undefined) return {};
+  const since = disabledTimes.get(key) ?? now.getTime();
+  disabledTimes.set(key, since);
+  if (now.getTime() - since < PROXY_REMOVAL_DELAY_MS) return {};
+  await deleteOwnedObject(context, {
+    apiVersion: "policy/v1",
+    kind: "PodDisruptionBudget",
+    name: resourceNames.proxy(name),
+  });
+  await deleteAccountsSecret(context);
+  // The Deployment is deleted last, because its presence is what triggers this cleanup.
+  await deleteOwnedObject(context, getProxyDeploymentRef(name));
+  disabledTimes.delete(key);
+  return {};
+}
+
+/** Only ProxySQL needs this Secret. The other proxies do not check passwords. */
+async function deleteAccountsSecret(context: ReconcileContext): Promise<void> {
+  const name = resourceNames.proxy(context.name);
+  if (context.secrets.has(name)) await deleteOwnedObject(context, { apiVersion: "v1", kind: "Secret", name });
+}
+
+async function applyProxies(
+  context: ReconcileContext,
+  proxy: ProxySpec,
+  kind: ProxyKind,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, clusterId, settings, applier, kube, namespace, name } = context;
+  // Read the Secret again, because enabling a proxy adds a name to the certificate earlier in this reconcile.
+  const tls = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.tlsSecret(name) };
+  const certificate = readProxyCertificateInfo(await kube.get<Secret>(tls));
+  const wanted = buildProxyDeployment({ cluster, clusterId, proxy, kind, certificate }, settings);
+  const foreign = await applier.applyAll([wanted, buildProxyDisruptionBudget(cluster)]);
+  if (proxy.type !== "proxysql") await deleteAccountsSecret(context);
+  const stored = await readProxyDeployment(context);
+  const pods = await kube.list<Pod>({
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace,
+    labels: buildProxyPodLabels(name),
+  });
+  return {
+    proxies: {
+      wanted: wanted.spec?.replicas ?? 0,
+      ready: stored?.status?.readyReplicas ?? 0,
+      areUsed: await isMainServiceRoutedToProxies(context),
+      ...findProxyProblem(pods, proxy, kind),
+    },
+    ...appendNameConflicts(context, foreign),
+  };
+}
+
+export function readProxyCertificateInfo(tls: Secret | undefined): ProxyCertificateInfo {
+  const read = decodeSecretValue(tls, "tls.crt") + decodeSecretValue(tls, "ca.crt");
+  return {
+    digest: createHash("sha256").update(read).digest("hex").slice(0, 16),
+    isOthers: hasExternalCertificate(tls) || decodeSecretValue(tls, CLIENT_CA_BUNDLE_KEY) !== "",
+    hasRsaKey: hasRsaKey(decodeSecretValue(tls, "tls.crt")),
+  };
+}
+
+export function hasRsaKey(certificate: string): boolean {
+  try {
+    return new X509Certificate(certificate).publicKey.asymmetricKeyType === "rsa";
+  } catch {
+    return false;
+  }
+}
+
+type ProxyProblem = Pick<ObservedClusterState["proxies"], "refused" | "trouble">;
+
+/** Inspects only the newest pod, which has the current configuration. */
+export function findProxyProblem(pods: readonly Pod[], proxy: ProxySpec, kind: ProxyKind): ProxyProblem {
+  const createdAt = ({ metadata }: Pod): string => String(metadata.creationTimestamp ?? "");
+  const [newest] = [...pods].sort((a, b) => createdAt(b).localeCompare(createdAt(a)));
+  if (newest === undefined) return {};
+  const refused = kind.findConfigError((container) => readTerminationMessage(newest, container), proxy);
+  if (refused !== undefined) return { refused };
+  const trouble = findPodProblem(newest);
+  return trouble ? { trouble } : {};
+}
+
+/** Returns "" for a container that is ready. */
+function readTerminationMessage({ status }: Pod, container: string): string {
+  const own = status?.containerStatuses?.find(({ name }) => name === container);
+  if (own === undefined || own.ready) return "";
+  return (own.state?.terminated ?? own.lastState?.terminated)?.message ?? "";
+}

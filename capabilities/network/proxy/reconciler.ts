@@ -1,0 +1,77 @@
+/** The reconciler for `spec.proxy`. Proxies run in separate pods that the MySQL pods do not depend on. */
+import { resourceNames } from "../../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import { isStopRequested } from "../../core/cluster/cluster";
+import type { Reconciler } from "../../core/run/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import {
+  falseCondition,
+  stalledCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+import { reconcileProxies, type ProxyDisabledTimes } from "./reconcile";
+
+/** `disabledTimes` is kept in memory, so a controller restart delays the removal of disabled proxies. */
+export const createProxyReconciler = (disabledTimes: ProxyDisabledTimes = new Map()): Reconciler => ({
+  name: "proxy",
+  rights: [
+    {
+      apiVersion: "apps/v1",
+      kinds: ["Deployment"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "creates the proxies of clusters with `spec.proxy`",
+    },
+    {
+      apiVersion: "policy/v1",
+      kinds: ["PodDisruptionBudget"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "limits node drains to evicting one proxy per cluster at a time",
+    },
+  ],
+  reconcile: (context) => reconcileProxies(context, disabledTimes),
+  conditions: buildProxyConditions,
+  status: ({ observed: { proxies: found } }) => ({
+    proxy: found && { instances: found.wanted, ready: found.ready },
+  }),
+  comeAgainMs: (_after, { proxies: found }) =>
+    disabledTimes.size > 0 || (found !== undefined && found.ready < found.wanted)
+      ? REQUEUE_DEGRADED_MS
+      : undefined,
+});
+
+function buildProxyConditions({
+  cluster,
+  observed: { proxies: found },
+}: ClusterStatusContext): readonly ConditionFinding[] {
+  if (found === undefined || isStopRequested(cluster)) return [];
+  const { refused, trouble, areUsed, ready } = found;
+  const clusterName = cluster.metadata.name;
+  const impact = ready > 0 ? "The running proxies are not affected." : "No proxy is running.";
+  const cause = refused ?? trouble?.message ?? "the proxy pods are starting";
+  const STUCK = ["ImagePull", "Unschedulable", "SecretIncomplete"] as const;
+  const reason = STUCK.find((one) => one === trouble?.reason);
+  return [
+    ...(areUsed && ready === 0
+      ? [
+          falseCondition(
+            "Available",
+            "NotPublished",
+            `Service ${resourceNames.service(clusterName)} routes to the proxies, but none is accepting connections: ${cause}. Use Service ${resourceNames.primaryService(clusterName)} to reach the primary directly.`,
+          ),
+        ]
+      : []),
+    ...(refused === undefined
+      ? []
+      : [
+          falseCondition(
+            "ConfigApplied",
+            "Rejected",
+            `New proxy pods cannot start: ${refused}. ${impact} Correct spec.proxy.config.`,
+          ),
+        ]),
+    ...(reason === undefined
+      ? []
+      : [stalledCondition(reason, `A proxy pod cannot start: ${cause}. ${impact}`)]),
+  ];
+}

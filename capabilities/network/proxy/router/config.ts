@@ -1,0 +1,142 @@
+/**
+ * Builds the MySQL Router configuration: one port that routes each statement to the primary or a replica. Its
+ * backends are the ports of HAProxy in the same pod, so the configuration does not depend on the members.
+ */
+import { PROXY_PATHS, PROXY_PORTS, type RouterMetadataConfig } from "../../../../api/wire/proxy";
+import {
+  DEFAULT_MAX_PROXY_CONNECTIONS,
+  computeProxyThreads,
+  type ProxyCertificateInfo,
+  type ProxySpec,
+} from "../kind";
+import { restrictTlsVersions, type TlsRules } from "../tlsRules";
+
+export interface RouterEnvironment {
+  /** The directory for files that Router writes. */
+  readonly run: string;
+  /** The directory with tls.crt, tls.key and ca.crt. */
+  readonly tls: string;
+  readonly certificate: ProxyCertificateInfo;
+  readonly tlsRules: TlsRules;
+}
+
+export const ROUTER_PATHS = { run: `${PROXY_PATHS.run}/router`, tls: "/etc/porpoise/tls" } as const;
+
+/** The loopback addresses that the sidecar needs to answer Router's metadata queries. */
+export const ROUTER_SIDECAR_CONFIG: RouterMetadataConfig = {
+  asked: `127.0.0.1:${PROXY_PORTS.asked}`,
+  write: `127.0.0.1:${PROXY_PORTS.write}`,
+  read: `127.0.0.1:${PROXY_PORTS.read}`,
+};
+
+/** Returns the lines that precede `proxy.config`. */
+function buildPreamble(
+  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, resources = {}, config = "" }: ProxySpec,
+  environment: RouterEnvironment,
+): string[] {
+  const { run, tls, certificate } = environment;
+  return [
+    "[DEFAULT]",
+    "unknown_config_option=error",
+    "logging_folder=",
+    `runtime_folder=${run}`,
+    `data_folder=${run}`,
+    `dynamic_state=${run}/${STATE_FILE}`,
+    `keyring_path=${run}/${KEYRING_FILE}`,
+    `master_key_path=${run}/${KEYRING_FILE}.key`,
+    `max_total_connections=${maxConnections}`,
+    "",
+    "[logger]",
+    "level=warning",
+    "",
+    "[io]",
+    `threads=${computeProxyThreads(resources)}`,
+    "",
+    "[connection_pool]",
+    `max_idle_server_connections=${maxConnections}`,
+    "",
+    "[metadata_cache:porpoise]",
+    "cluster_type=gr",
+    "router_id=1",
+    `user=${METADATA_USER}`,
+    "metadata_cluster=porpoise",
+    "ttl=1",
+    "ssl_mode=DISABLED",
+    "",
+    "[routing:split]",
+    `bind_port=${PROXY_PORTS.split}`,
+    "destinations=metadata-cache://porpoise/?role=PRIMARY_AND_SECONDARY",
+    // With round-robin, some clients in a burst find no server (error 2003). HAProxy balances the reads
+    // instead.
+    "routing_strategy=first-available",
+    "protocol=classic",
+    "access_mode=auto",
+    "connection_sharing=1",
+    "# Kubernetes looks whether it listens, and says nothing: that is no attack.",
+    "max_connect_errors=4294967295",
+    ...buildClientTlsOptions(config, environment),
+    `# ${certificate.digest}`,
+    `client_ssl_cert=${tls}/tls.crt`,
+    `client_ssl_key=${tls}/tls.key`,
+    "server_ssl_mode=PREFERRED",
+    // The CA of an external certificate may be known only to clients, so it cannot be verified here.
+    ...(certificate.isOthers ? [] : ["server_ssl_verify=VERIFY_CA", `server_ssl_ca=${tls}/ca.crt`]),
+    "# spec.proxy.config",
+  ];
+}
+
+/** Router rejects an option that appears twice, so those that `proxy.config` may set are left out here. */
+function buildClientTlsOptions(config: string, { certificate, tlsRules }: RouterEnvironment): string[] {
+  const [section = ""] = config.split(/^\s*\[/m);
+  // Without TLS, a client encrypts its password with the certificate's key, which works only with RSA.
+  const mode = tlsRules.required || !certificate.hasRsaKey ? "REQUIRED" : "PREFERRED";
+  return [
+    ...(/^\s*client_ssl_mode\s*[=:]\s*REQUIRED\s*$/im.test(section) ? [] : [`client_ssl_mode=${mode}`]),
+    // Enforces REQUIRE SSL per account, at the cost of a query per login (agent/users/routerRequire.ts).
+    ...(mode === "REQUIRED" || /^\s*router_require_enforce\b/im.test(section)
+      ? []
+      : ["router_require_enforce=1"]),
+  ];
+}
+
+const STATE_FILE = "state.json";
+const KEYRING_FILE = "keyring";
+/** A placeholder: the sidecar's metadata server does not authenticate. */
+const METADATA_USER = "nobody";
+
+export const buildRouterConfig = (proxy: ProxySpec, environment: RouterEnvironment): string =>
+  [...buildPreamble(proxy, environment), (proxy.config ?? "").replace(/\n$/, ""), ""].join("\n");
+
+export interface RouterStartOptions extends Pick<RouterEnvironment, "run" | "tlsRules"> {
+  readonly file: string;
+  /** The listen address, as a shell expression. */
+  readonly listen: string;
+  /** The address of the metadata server. */
+  readonly asked: string;
+}
+
+/**
+ * Creates the three files that Router requires: a keyring with an empty password, its key, and a state file
+ * that names the initial metadata server.
+ */
+export function buildRouterStartScript({ file, run, listen, asked, tlsRules }: RouterStartOptions): string {
+  const servers = { "group-replication-id": "porpoise", "cluster-metadata-servers": [`mysql://${asked}`] };
+  const state = { "metadata-cache": servers, version: "1.0.0" };
+  const keyring = `--master-key-file=${run}/${KEYRING_FILE}.key ${run}/${KEYRING_FILE}`;
+  return [
+    `rm -rf ${run}`,
+    `mkdir -m 700 ${run}`,
+    `mysqlrouter_keyring init ${keyring}`,
+    `mysqlrouter_keyring set ${keyring} ${METADATA_USER} password ''`,
+    `echo '${JSON.stringify(state)}' > ${run}/${STATE_FILE}`,
+    // Router's own minimum is TLS 1.2.
+    ...(tlsRules.minVersion === "1.3" ? restrictTlsVersions(run, "1.3") : []),
+    `exec mysqlrouter -c ${file} --routing:split.bind_address=${listen}`,
+  ].join(" && ");
+}
+
+/** Returns undefined if Router exited for a reason other than its configuration. */
+export function parseRouterConfigError(output: string): string | undefined {
+  const found = /\b(?:Configuration error|Error): ([^\n]*)/.exec(output);
+  return found?.[1];
+}

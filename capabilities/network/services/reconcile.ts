@@ -1,0 +1,93 @@
+/** Applies the cluster's Services, and deletes obsolete ones together with the agents' EndpointSlices. */
+import { LABEL } from "../../../api/kinds/labels";
+import { hasProxy, needsDualStackAddresses } from "../../../api/plan/services";
+import { computeChangePlan } from "../../../api/plan/plan";
+import { getClusterLocation, type ReconcileContext } from "../../core/run/context";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { deleteIfOwnedByCluster, type DependentPods } from "../../../lib/kube/foreign";
+import {
+  areProxiesEnabledOrPresent,
+  isMainServiceRoutedToProxies,
+  readProxyDeployment,
+} from "../../core/run/proxies";
+import { buildClusterServices } from "./services";
+import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
+import { resourceNames } from "../../../api/kinds/names";
+
+export async function reconcileServices(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const pools = (context.cluster.spec.readReplicas ?? []).map(({ name }) => name);
+  const wanted = buildClusterServices(
+    getClusterLocation(context),
+    context.cluster.spec,
+    await chooseMainServiceTarget(context),
+  );
+  // Clients may still use the cached address of a proxy that was just disabled.
+  const lingering = (await areProxiesEnabledOrPresent(context)) ? [resourceNames.proxy(context.name)] : [];
+  // Delete first, because a quota may reject new Services until the old ones are gone.
+  await pruneServices(context, [...new Set([...wanted.map(({ metadata }) => metadata.name), ...lingering])]);
+  await pruneSecondFamilySlices(context);
+  const foreign = await context.applier.applyAll(wanted, {
+    dependents: createDependentsLookup(context.name, pools),
+  });
+  return appendNameConflicts(context, foreign);
+}
+
+/**
+ * The main Service switches to the proxies once one is ready, and stays there until they are disabled.
+ * Otherwise every brief proxy outage would make all clients bypass them.
+ */
+async function chooseMainServiceTarget(context: ReconcileContext): Promise<"primary" | "proxy"> {
+  if (!hasProxy(context.cluster.spec)) return "primary";
+  if (((await readProxyDeployment(context))?.status?.readyReplicas ?? 0) > 0) return "proxy";
+  return (await isMainServiceRoutedToProxies(context)) ? "proxy" : "primary";
+}
+
+/**
+ * Pods publish their addresses under these names, so they must wait if an unrelated Service has one of them.
+ */
+function createDependentsLookup(
+  clusterName: string,
+  pools: readonly string[],
+): (service: KubeObject) => DependentPods {
+  const common = [
+    resourceNames.primaryService(clusterName),
+    resourceNames.replicasService(clusterName),
+    resourceNames.instancesService(clusterName),
+  ];
+  return ({ metadata: { name } }) => {
+    if (common.includes(name)) return "every pod";
+    const group = pools.find((pool) => resourceNames.poolService(clusterName, pool) === name);
+    return group === undefined ? "no pod" : { group };
+  };
+}
+
+async function pruneServices(
+  { kube, cluster, name, namespace }: ReconcileContext,
+  wanted: readonly string[],
+): Promise<void> {
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: "service" };
+  const stored = await kube.list<KubeObject>({ apiVersion: "v1", kind: "Service", namespace, labels });
+  const found = { services: stored.map(({ metadata }) => metadata.name) };
+  for (const step of computeChangePlan({ found, wanted: { services: wanted } })) {
+    if (step.do !== "unserve") continue;
+    const own = { namespace, name: step.service };
+    const slice = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", ...own };
+    await deleteIfOwnedByCluster(kube, slice, name);
+    if (needsDualStackAddresses(cluster.spec))
+      await deleteIfOwnedByCluster(kube, { ...slice, name: resourceNames.secondSlice(step.service) }, name);
+    await kube.delete({ apiVersion: "v1", kind: "Service", ...own });
+  }
+}
+
+/** The agents stop maintaining slices for a second IP family once no Service is dual-stack. */
+async function pruneSecondFamilySlices({ kube, cluster, name, namespace }: ReconcileContext): Promise<void> {
+  if (needsDualStackAddresses(cluster.spec)) return;
+  const ref = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace };
+  const stored = await kube.list<KubeObject>({ ...ref, labels: { [LABEL.cluster]: name } });
+  for (const { metadata } of stored.filter(isSecondFamilySlice))
+    await kube.delete({ ...ref, name: metadata.name });
+}
+
+/** Recognises the slice by comparing its name with the Service named in its label. */
+const isSecondFamilySlice = ({ metadata }: KubeObject): boolean =>
+  metadata.name === resourceNames.secondSlice(metadata.labels?.["kubernetes.io/service-name"] ?? "");

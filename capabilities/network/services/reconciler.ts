@@ -1,0 +1,85 @@
+/** The reconcilers that manage the Services and check that they route to the primary. */
+import { resourceNames } from "../../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import { getServiceMysqlPort, SERVICE_DEFINITIONS } from "../../../api/plan/services";
+import { isStopRequested } from "../../core/cluster/cluster";
+import type { Reconciler } from "../../core/run/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import {
+  falseCondition,
+  findClusterCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+import { reconcileEndpoints } from "./primaryEndpoint";
+import { reconcileServices } from "./reconcile";
+
+export const servicesReconciler: Reconciler = {
+  name: "services",
+  rights: [
+    {
+      apiVersion: "v1",
+      kinds: ["Service"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "creates each cluster's Services and deletes those of a removed pool",
+    },
+    {
+      apiVersion: "discovery.k8s.io/v1",
+      kinds: ["EndpointSlice"],
+      verbs: ["get", "list", "watch", "patch", "delete"],
+      why: "removes the addresses of deleted pods, and the slices of a removed pool",
+    },
+  ],
+  serves: [
+    SERVICE_DEFINITIONS.front,
+    SERVICE_DEFINITIONS.primary,
+    SERVICE_DEFINITIONS.replicas,
+    SERVICE_DEFINITIONS.instances,
+    SERVICE_DEFINITIONS.pools,
+    SERVICE_DEFINITIONS.proxy,
+    SERVICE_DEFINITIONS.members,
+  ],
+  podsDependOnIt: true,
+  reconcile: reconcileServices,
+  status({ cluster: { metadata, spec } }) {
+    const { name, namespace } = metadata;
+    const [primary, replicas] = [
+      getServiceMysqlPort(spec.services.primary),
+      getServiceMysqlPort(spec.services.replicas),
+    ];
+    return {
+      endpoints: {
+        service: `${resourceNames.service(name)}.${namespace}.svc:${primary}`,
+        primary: `${resourceNames.primaryService(name)}.${namespace}.svc:${primary}`,
+        replicas: `${resourceNames.replicasService(name)}.${namespace}.svc:${replicas}`,
+      },
+    };
+  },
+};
+
+/** Runs after the members reconciler, which learns from the agents who the primary is. */
+export const endpointsReconciler: Reconciler = {
+  name: "endpoints",
+  reconcile: reconcileEndpoints,
+  conditions: (facts) => reportUnpublishedPrimary(facts),
+  // No watch reports when the Service starts routing to a new primary, so the reconciler polls.
+  comeAgainMs: (after) =>
+    after.phase === "Ready" && findClusterCondition(after, "Available")?.reason === "NotPublished"
+      ? REQUEUE_DEGRADED_MS
+      : undefined,
+};
+
+/** Reports a primary that clients cannot reach. A cluster that is starting stays "Stopped" until they can. */
+function reportUnpublishedPrimary({
+  cluster,
+  observed,
+  members: { writer },
+}: ClusterStatusContext): readonly ConditionFinding[] {
+  const why = observed.unpublished;
+  if (why === undefined || !writer || isStopRequested(cluster)) return [];
+  const before = findClusterCondition(cluster.status, "Available");
+  const reason = before?.reason === "Stopped" ? "Stopped" : "NotPublished";
+  const service = resourceNames.primaryService(cluster.metadata.name);
+  const text = `${writer.name} is the primary in term ${writer.term}, but Service ${service} does not route to it: ${why}`;
+  return [falseCondition("Available", reason, text)];
+}

@@ -1,0 +1,60 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { expectToMatchGoldenFile, buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { servicesReconciler as reconciler } from "./reconciler";
+import { buildDataServices, buildPoolServices, buildClusterServices } from "./services";
+
+const place = {
+  cluster: buildSampleCluster(),
+  name: "shop",
+  namespace: "retail",
+  clusterDomain: "cluster.local",
+};
+
+test("builds the default Services of a cluster", () => {
+  expectToMatchGoldenFile(buildClusterServices(place, {}), join(__dirname, "testdata", "services.yaml"));
+});
+
+test("a pool has its own Service without a selector", () => {
+  const [pool] = buildPoolServices(place, { readReplicas: [{ name: "reports" }] });
+  expect(pool).toMatchObject({ metadata: { name: "shop-reports" }, spec: { type: "ClusterIP" } });
+  expect(pool?.spec?.selector).toBeUndefined();
+});
+
+test("data Services have no selector, so healthy pods stay in them after an API server outage", () => {
+  expect(buildDataServices(place).map(({ spec }) => spec?.selector)).toEqual([undefined, undefined]);
+});
+
+test("applies custom load balancers, ports, labels and per-instance Services", () => {
+  const balancer = {
+    type: "LoadBalancer",
+    port: 13306,
+    nodePort: 30306,
+    loadBalancerClass: "service.k8s.aws/nlb",
+    sourceRanges: ["10.0.0.0/8"],
+    externalTrafficPolicy: "Local",
+    ipFamilyPolicy: "SingleStack",
+    annotations: { "service.beta.kubernetes.io/aws-load-balancer-scheme": "internal" },
+    labels: { team: "retail" },
+  } as const;
+  const spec = {
+    instances: 2,
+    services: { primary: balancer, instances: { internalTrafficPolicy: "Local" } },
+    readReplicas: [{ name: "reports", service: { type: "NodePort" } }],
+  } as const;
+  const [, primary, , , ...others] = buildClusterServices(place, spec);
+  expectToMatchGoldenFile([primary, ...others], join(__dirname, "testdata", "asWanted.yaml"));
+});
+
+test("the Services match the table that certificates and admission use", () => {
+  const spec = { services: { instances: {} }, readReplicas: [{ name: "eu" }, { name: "us" }] };
+  const made = buildClusterServices(place, spec).map(({ metadata }) => metadata.name);
+  expect(made).toContain("shop-us-0");
+  expect(reconciler.serves?.flatMap((line) => line.of("shop", spec)).map(({ name }) => name)).toEqual(made);
+});
+
+test("user labels cannot override Porpoise's labels", () => {
+  const labels = { "porpoise.dev/cluster": "other", team: "retail" };
+  const [primary] = buildDataServices(place, { services: { primary: { labels } } });
+  expect(primary?.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "shop", team: "retail" });
+});

@@ -1,0 +1,171 @@
+/**
+ * Builds the cluster's Services. The data Services have no selector, because after an API server outage
+ * Kubernetes briefly removes healthy pods from Services that have one (pepr.md, Services without a selector).
+ * The EndpointSlices that the agents write are not affected.
+ */
+import type { V1Service } from "@kubernetes/client-node";
+import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import { LABEL, buildClusterLabels } from "../../../api/kinds/labels";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../../api/kinds/names";
+import {
+  hasProxy,
+  getServiceMysqlPort,
+  listMembersWithOwnService,
+  type ConfigurableServiceFields,
+} from "../../../api/plan/services";
+import type { ClusterLocation } from "../../core/run/context";
+import { EXTRA_PROXY_PORTS, PROXY_PORTS } from "../../../api/wire/proxy";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
+
+export type Service = TypedKubeObject<V1Service>;
+
+/** The port name must match the one in the agents' slices, because kube-proxy pairs them by name. */
+const mysqlPort = { name: "mysql", port: MYSQL_PORT, targetPort: MYSQL_PORT, protocol: "TCP" };
+
+/** `<cluster>` is the name that applications use. It points to the proxy if there is one. */
+export function buildMainService(place: ClusterLocation, routeTo: "primary" | "proxy" = "primary"): Service {
+  const nameOf = routeTo === "proxy" ? resourceNames.proxy : resourceNames.primaryService;
+  const target = `${nameOf(place.name)}.${place.namespace}.svc.${place.clusterDomain}`;
+  return buildService(place, resourceNames.service(place.name), {
+    type: "ExternalName",
+    externalName: target,
+  });
+}
+
+/** Builds `<cluster>-primary` and `<cluster>-replicas`, whose EndpointSlices the leader's agent writes. */
+export function buildDataServices(
+  place: ClusterLocation,
+  { services = {} }: MySQLClusterSpec = {},
+): Service[] {
+  return [
+    buildClientService(place, resourceNames.primaryService(place.name), services.primary),
+    buildClientService(place, resourceNames.replicasService(place.name), services.replicas),
+  ];
+}
+
+/**
+ * `<cluster>-instances` gives each pod a DNS name immediately, so that agents find each other before they are
+ * ready.
+ */
+export function buildHeadlessService(place: ClusterLocation): Service {
+  return buildService(place, resourceNames.instancesService(place.name), {
+    type: "ClusterIP",
+    clusterIP: "None",
+    publishNotReadyAddresses: true,
+    selector: { [LABEL.cluster]: place.name, [LABEL.component]: "instance" },
+    ports: [
+      mysqlPort,
+      { name: "agent", port: AGENT_PORT, targetPort: AGENT_PORT, protocol: "TCP" },
+      { name: "health", port: AGENT_HEALTH_PORT, targetPort: AGENT_HEALTH_PORT, protocol: "TCP" },
+    ],
+  });
+}
+
+/** `<cluster>-<pool>` routes reads to one pool. The leader's agent also writes its slice. */
+export function buildPoolServices(
+  place: ClusterLocation,
+  { readReplicas = [] }: MySQLClusterSpec,
+): Service[] {
+  return readReplicas.map((pool) =>
+    buildClientService(place, resourceNames.poolService(place.name, pool.name), pool.service),
+  );
+}
+
+/**
+ * `<cluster>-proxy` always exposes the port of `<cluster>-primary`, even if the proxy has its own, because
+ * the applications' Secrets name that port.
+ */
+function buildProxyServices(place: ClusterLocation, spec: MySQLClusterSpec): Service[] {
+  if (!hasProxy(spec)) return [];
+  const applicationPort = getServiceMysqlPort(spec.services?.primary);
+  const base = buildClientService(place, resourceNames.proxy(place.name), {
+    port: applicationPort,
+    ...spec.proxy?.service,
+  });
+  const [first] = base.spec?.ports ?? [];
+  const port = (name: string, number: number, targetPort = number) => ({
+    name,
+    port: number,
+    targetPort,
+    protocol: "TCP",
+  });
+  const ports = [
+    ...(first ? [first] : []),
+    ...(first?.port === applicationPort ? [] : [port("applications", applicationPort, PROXY_PORTS.write)]),
+    port("reads", PROXY_PORTS.read),
+    ...EXTRA_PROXY_PORTS[spec.proxy?.type ?? "none"].map((portName) => port(portName, PROXY_PORTS[portName])),
+  ];
+  const selector = { [LABEL.cluster]: place.name, [LABEL.component]: "proxy" };
+  return [{ ...base, spec: { ...base.spec, selector, ports } }];
+}
+
+/** `<cluster>-<n>` routes to one instance, whatever its role, while its pod is ready. */
+function buildPerInstanceServices(place: ClusterLocation, spec: MySQLClusterSpec): Service[] {
+  return listMembersWithOwnService(place.name, spec).map(({ name }) => {
+    const base = buildClientService(place, name, spec.services?.instances);
+    return {
+      ...base,
+      spec: { ...base.spec, selector: { [LABEL.cluster]: place.name, [LABEL.member]: name } },
+    };
+  });
+}
+
+export function buildClusterServices(
+  place: ClusterLocation,
+  spec: MySQLClusterSpec,
+  routeTo?: "primary" | "proxy",
+): Service[] {
+  return [
+    buildMainService(place, routeTo),
+    ...buildDataServices(place, spec),
+    buildHeadlessService(place),
+    ...buildPoolServices(place, spec),
+    ...buildProxyServices(place, spec),
+    ...buildPerInstanceServices(place, spec),
+  ];
+}
+
+/** Builds a client-facing Service with the user's settings. */
+function buildClientService(
+  place: ClusterLocation,
+  name: string,
+  fields: ConfigurableServiceFields = {},
+): Service {
+  const { type = "ClusterIP", nodePort, sourceRanges = [], annotations = {}, labels = {} } = fields;
+  const { loadBalancerClass, externalTrafficPolicy, internalTrafficPolicy } = fields;
+  // Always set the policy: if it is omitted, Kubernetes keeps a second IP family that was requested earlier.
+  const { ipFamilyPolicy = "SingleStack", ipFamilies } = fields;
+  const port = {
+    ...mysqlPort,
+    port: getServiceMysqlPort(fields),
+    ...(nodePort !== undefined && { nodePort }),
+  };
+  const base = buildService(place, name, {
+    type,
+    ports: [port],
+    ...(loadBalancerClass !== undefined && { loadBalancerClass }),
+    ...(sourceRanges.length > 0 && { loadBalancerSourceRanges: [...sourceRanges] }),
+    ...(externalTrafficPolicy !== undefined && { externalTrafficPolicy }),
+    ...(internalTrafficPolicy !== undefined && { internalTrafficPolicy }),
+    ipFamilyPolicy,
+    ...(ipFamilies !== undefined && { ipFamilies: [...ipFamilies] }),
+  });
+  const metadata = {
+    ...base.metadata,
+    labels: { ...labels, ...base.metadata.labels },
+    ...(Object.keys(annotations).length > 0 && { annotations }),
+  };
+  return { ...base, metadata };
+}
+
+function buildService(place: ClusterLocation, name: string, spec: V1Service["spec"]): Service {
+  const { cluster, namespace } = place;
+  const labels = buildClusterLabels(place.name, "service");
+  return {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name, namespace, labels, ownerReferences: [buildClusterOwnerReference(cluster)] },
+    spec,
+  };
+}

@@ -1,0 +1,91 @@
+/** Determines why options in the spec are not yet in effect on every instance. Pure. */
+import { toBareOptionName, canonicaliseOptionName } from "../../api/mysql/options";
+import { isDynamicOption } from "../../api/plan/effectiveOptions";
+import type { ObservedInstance } from "../core/cluster/instance";
+import { getIntentEpoch, hasOutdatedIntent } from "../core/cluster/intent";
+import { listOptionsNeedingRestart } from "../core/cluster/startupOptions";
+import { describeReadinessWait, type OperationSituation } from "./decision";
+
+export type ReconfigureBlocker = { readonly at: "online" | "restart" } & (
+  | { readonly waitsFor: string }
+  /** A sentence that says which mysqld rejected the option, and why. */
+  | { readonly refused: string }
+);
+
+/** `names` are spelled as in the spec. Returns undefined once all of these options are in effect. */
+export function findReconfigureBlocker(
+  situation: OperationSituation,
+  names: readonly string[],
+): ReconfigureBlocker | undefined {
+  const options = names.map(canonicaliseOptionName);
+  const bare = new Set(options.map(toBareOptionName));
+  const dataInstances = situation.members.all.filter(({ kind }) => kind !== "witness");
+  return (
+    findRejectedOption(situation, dataInstances, bare) ??
+    findPendingOnlineChange(situation, dataInstances) ??
+    findPendingRestart(situation, dataInstances, new Set(options)) ??
+    undefined
+  );
+}
+
+/** Whether the member's status reflects the current spec. */
+function isUpToDate({ cluster }: OperationSituation, { member }: ObservedInstance): boolean {
+  const desiredVersion = { epoch: getIntentEpoch(cluster), generation: cluster.metadata.generation ?? 0 };
+  return (
+    member !== undefined && !hasOutdatedIntent(member, desiredVersion) && member.options?.pending !== true
+  );
+}
+
+/** The rejection of a static option counts only if the pod was started with the desired value. */
+function findRejectedOption(
+  situation: OperationSituation,
+  dataInstances: readonly ObservedInstance[],
+  options: ReadonlySet<string>,
+): ReconfigureBlocker | undefined {
+  for (const instance of dataInstances.filter((one) => isUpToDate(situation, one))) {
+    const { name, member, pod, target } = instance;
+    const isCurrentRejection = (option: string): boolean =>
+      isDynamicOption(option) || pod?.startedWith?.[option] === target?.options?.[option];
+    const found = Object.entries(member?.options?.refused ?? {}).find(
+      ([option]) => options.has(toBareOptionName(option)) && isCurrentRejection(option),
+    );
+    if (!found) continue;
+    const [option, why] = found;
+    return {
+      at: isDynamicOption(option) ? "online" : "restart",
+      refused: `mysqld on ${name} rejected ${option}: ${why}`,
+    };
+  }
+  return undefined;
+}
+
+/** An unavailable instance is not awaited, because it gets the options at its next start. */
+function findPendingOnlineChange(
+  situation: OperationSituation,
+  dataInstances: readonly ObservedInstance[],
+): ReconfigureBlocker | undefined {
+  const answering = dataInstances.filter(({ member }) => member !== undefined);
+  const behind = answering.find((one) => !isUpToDate(situation, one));
+  if (behind) return { at: "online", waitsFor: `${behind.name} to apply the options` };
+  return answering.length > 0 ? undefined : { at: "online", waitsFor: "an instance to respond" };
+}
+
+function findPendingRestart(
+  situation: OperationSituation,
+  dataInstances: readonly ObservedInstance[],
+  options: ReadonlySet<string>,
+): ReconfigureBlocker | undefined {
+  const due = dataInstances.filter(({ pod, target }) =>
+    listOptionsNeedingRestart(pod?.startedWith ?? {}, target?.options ?? {}).some((option) =>
+      options.has(option),
+    ),
+  );
+  const waiting = situation.cluster.status?.rollout?.waitingFor;
+  const [first] = due;
+  if (first) return { at: "restart", waitsFor: waiting ?? `the restart of ${first.name}` };
+  if (![...options].some((option) => !isDynamicOption(option))) return undefined;
+  const why = dataInstances
+    .map((one) => describeReadinessWait(one, situation))
+    .find((one) => one !== undefined);
+  return why === undefined ? undefined : { at: "restart", waitsFor: why };
+}

@@ -1,0 +1,191 @@
+/**
+ * Failover after quorum loss: one surviving member forms a new cluster through `POST /v1/recover`
+ * (recover.md). The first step records the possible data loss. The recovery follows only with
+ * `acceptDataLoss: true`, and only for the loss that was recorded.
+ */
+import type { QuorumRecoveryPlan } from "../../api/wire/recovery";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { getAgentAddress } from "../../lib/agentClient/client";
+import type { ReconcileContext } from "../core/run/context";
+import {
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
+} from "./decision";
+import type { OperationStepState } from "./status";
+
+const ASSESS_LOSS_STEP = "ask what may be lost";
+const RECOVER_STEP = "go on alone";
+const OPEN_STEP = "open";
+/** A key in `status.before`. */
+const CLUSTER_ID_KEY = "clusterId";
+
+/** A survivor needs some seconds to detect quorum loss, and may have to start mysqld to read its GTID set. */
+const RETRY_TIMEOUT_MS = 180_000;
+
+interface Recover {
+  /** The recorded description of the possible data loss, if there is one yet. */
+  readonly told?: string;
+}
+
+type Phase = OperationStepState["phase"];
+
+function buildSteps(
+  [ask, alone, open]: readonly [Phase, Phase, Phase],
+  loss?: string,
+): readonly OperationStepState[] {
+  return [
+    { name: ASSESS_LOSS_STEP, phase: ask, ...(loss !== undefined && { message: loss }) },
+    { name: RECOVER_STEP, phase: alone },
+    { name: OPEN_STEP, phase: open },
+  ];
+}
+
+export const quorumRecoveryProcedure: OperationProcedure<object, Recover> = {
+  begin(situation) {
+    const clusterId = findSurvivor(situation)?.clusterId;
+    if (clusterId === undefined) return { waitsFor: `${getSurvivorName(situation)} to respond` };
+    return { steps: buildSteps(["Pending", "Pending", "Pending"]), before: { [CLUSTER_ID_KEY]: clusterId } };
+  },
+  next,
+  canEndImmediately: ({ steps: known = [] }) =>
+    known.every(({ name, phase }) => name === ASSESS_LOSS_STEP || phase === "Pending"),
+  cancel(situation) {
+    const decision = next(situation);
+    if (decision.end || hasRecovered(situation)) return decision;
+    return { steps: decision.steps, end: buildCancelledOutcome("Cancelled. No data was discarded.") };
+  },
+  act: recover,
+};
+
+const getSurvivorName = ({ operation }: OperationSituation): string => operation.spec.failover?.to ?? "";
+const findSurvivor = (situation: OperationSituation) =>
+  situation.members.answers.find(({ name }) => name === getSurvivorName(situation));
+
+/** The survivor has recovered once its cluster ID differs from the recorded one. */
+function hasRecovered(situation: OperationSituation): boolean {
+  const clusterId = findSurvivor(situation)?.clusterId;
+  return clusterId !== undefined && clusterId !== getPreOperationValue(situation, CLUSTER_ID_KEY);
+}
+
+function getRecordedLoss(situation: OperationSituation): string | undefined {
+  const { phase, message } = findRecordedStep(situation, ASSESS_LOSS_STEP) ?? {};
+  return phase === "Succeeded" ? message : undefined;
+}
+
+function next(situation: OperationSituation): OperationDecision<Recover> {
+  const { writer } = situation.members;
+  const name = getSurvivorName(situation);
+  const recordedLoss = getRecordedLoss(situation);
+  if (!hasRecovered(situation)) {
+    if (writer) {
+      const end = buildFailedOutcome(
+        `${writer.name} already accepts writes, so no failover is needed. To change the primary, use a switchover.`,
+        "Refused",
+      );
+      return { steps: buildSteps(["Skipped", "Skipped", "Skipped"], recordedLoss), end };
+    }
+    if (recordedLoss === undefined)
+      return { steps: buildSteps(["Running", "Pending", "Pending"]), effect: {} };
+    return {
+      steps: buildSteps(["Succeeded", "Running", "Pending"], recordedLoss),
+      effect: { told: recordedLoss },
+    };
+  }
+  if (writer?.name !== name)
+    return {
+      steps: buildSteps(["Succeeded", "Succeeded", "Running"], recordedLoss),
+      waitsFor: `${name} to accept writes`,
+    };
+  const what = `Recovered from quorum loss: ${name} is the primary, with the new cluster ID ${writer.clusterId ?? ""}. The other instances will clone its data.`;
+  const lost = recordedLoss === undefined ? "" : ` Possible data loss: ${recordedLoss}`;
+  return {
+    steps: buildSteps(["Succeeded", "Succeeded", "Succeeded"], recordedLoss),
+    end: buildSucceededOutcome(`${what}${lost}`),
+  };
+}
+
+async function recover(
+  context: ReconcileContext,
+  situation: OperationSituation,
+  { told: recordedLoss }: Recover,
+): Promise<OperationDecision<Recover>> {
+  const plan = await fetchRecoveryPlan(context, situation);
+  if ("refused" in plan) return retryOrFail(situation, plan.refused);
+  const { mayBeLost, token } = plan;
+  if (situation.operation.spec.failover?.acceptDataLoss !== true)
+    return rejectUnacceptedLoss(situation, mayBeLost);
+  // The recovery must not discard more than the recorded loss.
+  if (recordedLoss === undefined || !mayBeLost.startsWith(recordedLoss))
+    return {
+      steps: buildSteps(["Succeeded", "Pending", "Pending"], mayBeLost),
+      waitsFor: "the possible data loss to be recorded",
+    };
+  const rejection = await executeRecovery(context, situation, token);
+  if (rejection !== undefined) return retryOrFail(situation, rejection);
+  const waitsFor = `${getSurvivorName(situation)} to accept writes`;
+  return { steps: buildSteps(["Succeeded", "Succeeded", "Running"], mayBeLost), waitsFor };
+}
+
+function rejectUnacceptedLoss(situation: OperationSituation, loss: string): OperationDecision<Recover> {
+  const remedy = "Bring a missing member back, or retry with acceptDataLoss: true.";
+  const result = `Quorum can be recovered from ${getSurvivorName(situation)}. Possible data loss: ${loss} ${remedy}`;
+  return {
+    steps: buildSteps(["Succeeded", "Skipped", "Skipped"], loss),
+    end: buildFailedOutcome(result, "Refused"),
+  };
+}
+
+function retryOrFail(situation: OperationSituation, why: string): OperationDecision<Recover> {
+  const recordedLoss = getRecordedLoss(situation);
+  const currentSteps = buildSteps(
+    [recordedLoss === undefined ? "Running" : "Succeeded", "Pending", "Pending"],
+    recordedLoss,
+  );
+  const { startTime } = situation.operation.status ?? {};
+  const sinceMs = situation.now.getTime() - Date.parse(startTime ?? "");
+  const name = getSurvivorName(situation);
+  if (!(sinceMs > RETRY_TIMEOUT_MS))
+    return { steps: currentSteps, waitsFor: `${name} to accept the quorum recovery: ${why}` };
+  return {
+    steps: currentSteps,
+    end: buildFailedOutcome(`Cannot recover quorum from ${name}: ${why}.`, "Refused"),
+  };
+}
+
+async function fetchRecoveryPlan(
+  context: ReconcileContext,
+  situation: OperationSituation,
+): Promise<QuorumRecoveryPlan | { readonly refused: string }> {
+  const endpoint = findSurvivorEndpoint(context, situation);
+  if (!endpoint) return { refused: "its pod has no IP address" };
+  return context.agents
+    .planRecovery(...endpoint)
+    .catch((error: unknown) => ({ refused: getErrorMessage(error) }));
+}
+
+/** Returns the reason for a failure, or undefined on success. */
+async function executeRecovery(
+  context: ReconcileContext,
+  situation: OperationSituation,
+  token: string,
+): Promise<string | undefined> {
+  const endpoint = findSurvivorEndpoint(context, situation);
+  if (!endpoint) return "its pod has no IP address";
+  const answer = await context.agents
+    .recover(...endpoint, token)
+    .catch((error: unknown) => ({ refused: getErrorMessage(error) }));
+  return "refused" in answer ? answer.refused : undefined;
+}
+
+function findSurvivorEndpoint(context: ReconcileContext, situation: OperationSituation) {
+  const { credentials } = context.observed;
+  const instance = situation.instances.find(({ name }) => name === getSurvivorName(situation));
+  const address = instance && getAgentAddress(context, instance);
+  return credentials && address && ([address, credentials] as const);
+}

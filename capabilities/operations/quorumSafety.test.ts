@@ -1,0 +1,179 @@
+/**
+ * Property test: no sequence of operations (including forced ones), spec changes and Porpoise upgrades makes
+ * two of three voters unavailable. Observations lag as much as possible: the leader always counts every voter
+ * as alive, a replaced agent responds once more before it goes silent, and a leader stays in office for a
+ * while after it accepts a switchover.
+ */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
+import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
+
+type AgentUpdatePhase = "answers" | "silent";
+
+class SlowWorld extends OperationTestHarness {
+  /** The instances whose agent was replaced and whose new agent is not ready yet. */
+  readonly trials = new Map<string, AgentUpdatePhase>();
+  private asks = 0;
+  private lives = 1;
+  private handsOver = false;
+  private term = 1;
+  private leader = "shop-0";
+  private readonly ids = new Map(SAMPLE_VOTER_NAMES.map((name) => [name, `${name}.1`]));
+
+  constructor() {
+    super();
+    const { agents } = this;
+    agents.upgradeAgent = async ({ host }, _, { sha256 }) => {
+      const name = (host.split(".")[0] ?? "").replace(/-0$/, "");
+      this.trials.set(name, "answers");
+      return { sha256, restarts: true };
+    };
+    agents.transfer = async () => {
+      this.handsOver = true;
+      return { accepted: true, term: this.term };
+    };
+  }
+
+  listUnavailableVoters(): readonly string[] {
+    return SAMPLE_VOTER_NAMES.filter(
+      (name) => !this.kube.find(`Pod retail/${name}-0`) || this.trials.has(name),
+    );
+  }
+
+  /** Re-creates pods and volumes. An instance with an empty volume immediately joins as a new voter. */
+  recreatePods(): void {
+    for (const name of SAMPLE_VOTER_NAMES) {
+      const isNewPod = !this.kube.find(`Pod retail/${name}-0`);
+      if (isNewPod) this.trials.delete(name);
+      if (isNewPod && this.ports.bundle) this.setRunningBundle(name, this.ports.bundle.sha256);
+      if (this.kube.find(`PersistentVolumeClaim retail/data-${name}-0`)) continue;
+      const metadata = { name: `data-${name}-0`, namespace: "retail", uid: `volume-${++this.lives}` };
+      this.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
+      this.ids.set(name, `${name}.${this.lives}`);
+    }
+    this.syncStatefulSets();
+    this.refreshAgentStatus();
+  }
+
+  advanceAgents(): void {
+    for (const [name, trial] of this.trials) {
+      if (trial === "answers") this.trials.set(name, "silent");
+      else this.trials.delete(name);
+      if (trial === "silent") this.setRunningBundle(name, this.ports.bundle?.sha256 ?? "");
+    }
+    const available = SAMPLE_VOTER_NAMES.filter((name) => !this.listUnavailableVoters().includes(name));
+    if (this.handsOver || !available.includes(this.leader)) {
+      const next = available.find((name) => name !== this.leader);
+      if (next !== undefined) [this.leader, this.term] = [next, this.term + 1];
+      this.handsOver = false;
+    }
+    this.refreshAgentStatus();
+  }
+
+  installNewRelease(): void {
+    const sha256 = `release ${++this.lives}`;
+    this.ports = { ...this.ports, bundle: { code: Buffer.from("agent"), sha256 } };
+  }
+
+  requestOperation(spec: Omit<MySQLOperationSpec, "cluster">): void {
+    this.createOperation(`act-${++this.asks}`, spec);
+  }
+
+  refreshAgentStatus(): void {
+    const bundles = new Map([...this.agents.members].map(([name, { bundle }]) => [name, bundle]));
+    this.electPrimary(this.leader, this.term);
+    const voters = [...this.ids.values()];
+    for (const name of SAMPLE_VOTER_NAMES) {
+      const found = this.agents.members.get(name)!;
+      const configuration = { ...found.configuration!, voters };
+      const bundle = bundles.get(name) ?? this.bundles.get(name) ?? { sha256: "first" };
+      this.agents.members.set(name, { ...found, configuration, bundle, memberId: this.ids.get(name) ?? "" });
+      if (this.trials.get(name) === "silent") this.agents.members.delete(name);
+    }
+  }
+
+  private readonly bundles = new Map<string, { sha256: string }>();
+
+  private setRunningBundle(name: string, sha256: string): void {
+    this.bundles.set(name, { sha256 });
+    const found = this.agents.members.get(name);
+    if (found) this.agents.members.set(name, { ...found, bundle: { sha256 } });
+  }
+}
+
+const instance = fc.constantFrom(...SAMPLE_VOTER_NAMES);
+const force = fc.boolean();
+
+type Event = (w: SlowWorld) => Promise<unknown> | void;
+
+const events: fc.Arbitrary<[string, Event]> = fc.oneof(
+  { weight: 6, arbitrary: fc.constant<[string, Event]>(["run", (w) => w.run()]) },
+  { weight: 2, arbitrary: fc.constant<[string, Event]>(["re-create pods", (w) => w.recreatePods()]) },
+  { weight: 2, arbitrary: fc.constant<[string, Event]>(["advance agents", (w) => w.advanceAgents()]) },
+  { weight: 2, arbitrary: fc.constant<[string, Event]>(["release", (w) => w.installNewRelease()]) },
+  {
+    weight: 2,
+    arbitrary: fc
+      .record({
+        config: fc.record({ innodb_page_cleaners: fc.integer({ min: 1, max: 3 }) }),
+        image: fc.constantFrom("one", "two"),
+        update: fc.record({
+          agent: fc.constantFrom("lazy", "now", "now", "now"),
+          strategy: fc.constantFrom("rolling", "onDelete"),
+        }),
+        paused: fc.constantFrom(false, false, false, true),
+      })
+      .map((spec): [string, Event] => [JSON.stringify(spec), (w) => w.applySpec(spec)]),
+  },
+  {
+    weight: 2,
+    arbitrary: fc
+      .oneof(
+        fc.record({
+          type: fc.constant("rebuild" as const),
+          force,
+          rebuild: fc.record({ instances: instance.map((one) => [one]) }),
+        }),
+        fc.record({ type: fc.constant("restart" as const), force }),
+        fc.record({ type: fc.constant("switchover" as const) }),
+      )
+      .map((spec): [string, Event] => [JSON.stringify(spec), (w) => w.requestOperation(spec)]),
+  },
+);
+
+test(
+  "never disrupts two of three voters, and eventually completes all requested work",
+  { timeout: 300_000 },
+  async () => {
+    const runs = Number(process.env["SPARE_RUNS"] ?? 25);
+    await fc.assert(
+      fc.asyncProperty(fc.array(events, { minLength: 8, maxLength: 30 }), async (all) => {
+        const w = new SlowWorld();
+        await w.createReadyCluster();
+        w.recreatePods();
+        for (const [index, [, event]] of all.entries()) {
+          await event(w);
+          const history = all.slice(0, index + 1).map(([name]) => name);
+          expect(w.listUnavailableVoters().length, history.join("; ")).toBeLessThanOrEqual(1);
+        }
+        w.applySpec({ ...w.cluster().spec, paused: false, update: { agent: "now" } });
+        for (let round = 0; round < 60; round++) {
+          await w.run();
+          expect(w.listUnavailableVoters().length).toBeLessThanOrEqual(1);
+          w.recreatePods();
+          w.advanceAgents();
+          w.advanceAgents();
+        }
+        const { rollout } = w.cluster().status ?? {};
+        expect(rollout?.updated).toBe(rollout?.total);
+        const open = w.kube
+          .all("MySQLOperation")
+          .filter(({ metadata }) => !w.status(metadata.name).completionTime);
+        expect(open.map(({ metadata }) => [metadata.name, w.getProgressMessage(metadata.name)])).toEqual([]);
+      }),
+      { numRuns: runs, seed: Number(process.env["SPARE_SEED"] ?? 5) },
+    );
+  },
+);

@@ -1,0 +1,101 @@
+/** Reads and deletes instance volumes for the rebuild operation. */
+import { ANNOTATION } from "../../api/kinds/labels";
+import { resourceNames } from "../../api/kinds/names";
+import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
+import type { KubeObject } from "../../lib/kube/objects";
+import { getVolumeFillState, getDataClaimRef } from "../backup/jobs/fillVolume";
+import type { ObservedInstance } from "../core/cluster/instance";
+import type { ReconcileContext } from "../core/run/context";
+import type { ObservedClusterState } from "../core/run/observed";
+import { findRebuildBackup, type RebuildBackupChoice } from "./chooseBackup";
+import type { OperationSituation } from "./decision";
+
+interface Claim {
+  readonly uid: string;
+  /** The claim is marked for deletion, and disappears when no pod uses it. */
+  readonly going: boolean;
+  /** A backup was restored to it. */
+  readonly filled: boolean;
+}
+
+export interface RebuildFacts {
+  /** The data volumes' claims, by instance. */
+  readonly claims: ReadonlyMap<string, Claim>;
+  /** For `from: backup`: the backup to restore, or why none is usable. */
+  readonly backup?: RebuildBackupChoice;
+  /** The progress message of each volume that is being restored, by instance. */
+  readonly filling?: ObservedClusterState["filling"];
+  /** An in-place restore that has not been concluded. */
+  readonly exchange?: ObservedClusterState["exchange"];
+}
+
+export type RebuildSituation = OperationSituation & RebuildFacts;
+
+export interface WipeVolumeEffect {
+  readonly do: "empty";
+  readonly instance: ObservedInstance;
+  readonly claim: string;
+  readonly pod?: string;
+  /** The MySQLBackup to restore onto the new volume. */
+  readonly fillFrom?: string;
+}
+
+export async function readRebuildFacts(
+  context: ReconcileContext,
+  { operation, members }: OperationSituation,
+): Promise<RebuildFacts> {
+  const { instances = [], from } = operation.spec.rebuild ?? {};
+  const { filling, exchange } = context.observed;
+  const claims = await readClaims(context, instances);
+  const backup = from === "backup" ? await findRebuildBackup(context, members.leader?.purged) : undefined;
+  return { claims, ...(backup && { backup }), ...(filling && { filling }), ...(exchange && { exchange }) };
+}
+
+async function readClaims(
+  context: ReconcileContext,
+  instances: readonly string[],
+): Promise<ReadonlyMap<string, Claim>> {
+  const claims = new Map<string, Claim>();
+  if (usesEphemeralStorage(context.cluster.spec)) return treatPodsAsClaims(context, instances);
+  for (const instance of instances) {
+    const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, instance));
+    const { uid, deletionTimestamp } = claim?.metadata ?? {};
+    const filled = getVolumeFillState(claim) === "filled";
+    if (uid !== undefined) claims.set(instance, { uid, filled, going: deletionTimestamp !== undefined });
+  }
+  return claims;
+}
+
+/** With ephemeral storage a new pod has an empty volume, so the pod stands in for the claim. */
+function treatPodsAsClaims(
+  { observed: { instances = [] } }: Pick<ReconcileContext, "observed">,
+  targets: readonly string[],
+): ReadonlyMap<string, Claim> {
+  const entries = instances.flatMap(({ name, pod }): [string, Claim][] =>
+    targets.includes(name) && pod?.uid !== undefined
+      ? [[name, { uid: pod.uid, filled: false, going: pod.terminating }]]
+      : [],
+  );
+  return new Map(entries);
+}
+
+/**
+ * Deletes the claim first, so that Kubernetes waits for a new claim before it re-creates the pod. Deletions
+ * are conditional on the UID. If the new volume will be restored from a backup, the StatefulSet is scaled to
+ * zero instead of deleting the pod.
+ */
+export async function wipeInstanceVolume(
+  context: ReconcileContext,
+  { instance: { name }, claim, pod, fillFrom }: WipeVolumeEffect,
+): Promise<undefined> {
+  const { kube, namespace, applier } = context;
+  if (!usesEphemeralStorage(context.cluster.spec)) await kube.delete(getDataClaimRef(context, name), claim);
+  if (fillFrom !== undefined) {
+    const set = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
+    const annotations = { [ANNOTATION.fillFrom]: fillFrom };
+    await kube.patch(set, { metadata: { annotations }, spec: { replicas: 0 } });
+    applier.forget({ ...set, metadata: { name, namespace } });
+  } else if (pod !== undefined) {
+    await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) }, pod);
+  }
+}

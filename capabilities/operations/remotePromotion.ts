@@ -1,0 +1,75 @@
+/**
+ * Planned promotion of a replica cluster whose source is in another Kubernetes cluster. This cluster's
+ * primary requests a switchover, and the source's controller performs it (capabilities/sites/remoteSite.ts).
+ * Neither spec changes.
+ */
+import { getErrorMessage } from "../../lib/errorMessage";
+import { PROMOTION_REQUEST_TTL_MS } from "../../api/wire/site";
+import { createOwnPrimaryClient } from "../core/run/siteClients";
+import {
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildSucceededOutcome,
+  type OperationProcedure,
+  type OperationSituation,
+} from "./decision";
+import type { OperationStatus, OperationStepState } from "./status";
+
+const buildStep = (phase: OperationStepState["phase"]): readonly OperationStepState[] => [
+  { name: "ask for the writes", phase },
+];
+const acceptsWrites = ({ members }: OperationSituation): boolean => members.leader?.site?.phase === "writes";
+
+export const isRemotePromotion = ({ before }: OperationStatus): boolean => before?.["far"] !== undefined;
+
+export const remotePromotionProcedure: OperationProcedure<object, "ask" | "stop"> = {
+  begin({ cluster, members }) {
+    const { source = "the other cluster", state = "", message = state } = cluster.status?.replicaOf ?? {};
+    const { phase, archive } = members.leader?.site ?? {};
+    return state === "Following" && phase === "follows" && archive === undefined
+      ? { steps: buildStep("Pending"), before: { far: source } }
+      : {
+          waitsFor: `this cluster to replicate from the primary of ${source}: ${message.replace(/\.$/, "")}`,
+        };
+  },
+  next(situation) {
+    const [{ name, namespace }, source] = [
+      situation.cluster.metadata,
+      getPreOperationValue(situation, "far"),
+    ];
+    if (acceptsWrites(situation))
+      return {
+        steps: buildStep("Succeeded"),
+        end: buildSucceededOutcome(
+          `Promoted ${namespace}/${name}: it now accepts writes, and ${source} replicates from it.`,
+        ),
+      };
+    const hint =
+      "On that cluster, spec.replicaOf must refer to this cluster, and status.replicaOf shows the progress";
+    return { steps: buildStep("Running"), effect: "ask", waitsFor: `${source} to switch over. ${hint}` };
+  },
+  canEndImmediately: () => true, // The request expires automatically.
+  cancel: (situation) =>
+    acceptsWrites(situation)
+      ? remotePromotionProcedure.next(situation)
+      : {
+          steps: buildStep("Skipped"),
+          effect: "stop",
+          end: buildCancelledOutcome("Cancelled. The switchover request was withdrawn."),
+        },
+  giveUp: () => ({ effect: "stop" }),
+  async act(context, { members: { leader } }, effect) {
+    const primary = leader && createOwnPrimaryClient(context, leader.name);
+    try {
+      await primary?.order({ do: "want", forMs: effect === "ask" ? PROMOTION_REQUEST_TTL_MS : 0 });
+      return undefined;
+    } catch (error) {
+      return effect === "ask"
+        ? {
+            steps: buildStep("Running"),
+            waitsFor: `the primary to accept the request: ${getErrorMessage(error)}`,
+          }
+        : undefined;
+    }
+  },
+};

@@ -1,0 +1,122 @@
+/**
+ * The stop and start operations set spec.stopped and wait for it to take effect. On failure they revert the
+ * field (architecture.md, The API), unless that would stop a cluster that is accepting writes.
+ */
+import { isStopRequested } from "../core/cluster/cluster";
+import { formatTermPhrase } from "../core/cluster/members/leadership";
+import { decideNextStopStep, buildStopRequest } from "../core/cluster/stopOrder";
+import {
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  describeReadinessWait,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationProcedure,
+  type OperationDecision,
+  type OperationSituation,
+} from "./decision";
+import type { OperationStepState } from "./status";
+import { toObjectRef } from "../../lib/kube/objects";
+import type { ReconcileContext } from "../core/run/context";
+
+interface WriteStopped {
+  readonly do: "write";
+  readonly stopped: boolean;
+}
+
+const WAIT_STEPS = { stop: "pods go", start: "instances serve" } as const;
+const nameWriteStep = (stopped: boolean): string => `set spec.stopped: ${stopped}`;
+
+/** `stopped` is the value that the operation writes. */
+function createProcedure(stopped: boolean): OperationProcedure<object, WriteStopped> {
+  const writeStep = nameWriteStep(stopped);
+  const waitStep = stopped ? WAIT_STEPS.stop : WAIT_STEPS.start;
+  const steps = (
+    write: OperationStepState["phase"],
+    then: OperationStepState["phase"],
+  ): readonly OperationStepState[] => [
+    { name: writeStep, phase: write },
+    { name: waitStep, phase: then },
+  ];
+
+  function next(situation: OperationSituation): OperationDecision<WriteStopped> {
+    const { cluster } = situation;
+    if (isStopRequested(cluster) !== stopped) {
+      if (findRecordedStep(situation, writeStep)?.phase !== "Succeeded")
+        return { steps: steps("Running", "Pending"), effect: { do: "write", stopped } };
+      const end = buildFailedOutcome(`Another client set spec.stopped to ${!stopped} during the operation.`);
+      return { steps: steps("Succeeded", "Failed"), end };
+    }
+    const waitsFor = stopped ? describeStopWait(situation) : describeStartWait(situation);
+    if (waitsFor !== undefined) return { steps: steps("Succeeded", "Running"), waitsFor };
+    const { writer } = situation.members;
+    const primaryNote =
+      writer === undefined ? "" : `: ${writer.name} accepts writes ${formatTermPhrase(writer)}`;
+    const result = stopped
+      ? "Stopped the cluster. Its pods were deleted, and its volumes are kept."
+      : `Started the cluster${primaryNote}.`;
+    return { steps: steps("Succeeded", "Succeeded"), end: buildSucceededOutcome(result) };
+  }
+
+  /**
+   * Returns undefined if the field is unchanged, or if reverting it would stop a cluster that accepts writes.
+   */
+  function planRevert(situation: OperationSituation): WriteStopped | undefined {
+    const wasStopped = getPreOperationValue(situation, "stopped") === "true";
+    const isServing = wasStopped && situation.members.writer !== undefined;
+    return isStopRequested(situation.cluster) === wasStopped || isServing
+      ? undefined
+      : { do: "write", stopped: wasStopped };
+  }
+
+  return {
+    alsoWhileStopped: true,
+    begin({ cluster }) {
+      return { steps: steps("Pending", "Pending"), before: { stopped: String(isStopRequested(cluster)) } };
+    },
+    next,
+    canEndImmediately: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
+    cancel(situation) {
+      const decision = next(situation);
+      if (decision.end) return decision;
+      const effect = planRevert(situation);
+      const outcome = effect ? `spec.stopped was reverted to ${!stopped}` : "spec.stopped was left unchanged";
+      return {
+        steps: decision.steps,
+        ...(effect && { effect }),
+        end: buildCancelledOutcome(`Cancelled: ${outcome}.`),
+      };
+    },
+    giveUp(situation) {
+      const effect = planRevert(situation);
+      return effect ? { effect } : {};
+    },
+    act: (context, _, effect) => writeStopped(context, effect),
+  };
+}
+
+/** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
+async function writeStopped(
+  { kube, cluster }: ReconcileContext,
+  { stopped }: WriteStopped,
+): Promise<undefined> {
+  const { resourceVersion } = cluster.metadata;
+  await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec: { stopped } });
+}
+
+function describeStopWait({ instances, cluster, now }: OperationSituation): string | undefined {
+  if (instances.every(({ pod }) => pod === undefined)) return undefined;
+  const step = decideNextStopStep(instances, buildStopRequest(cluster, now));
+  return step.do === "nothing" ? undefined : step.waitsFor;
+}
+
+function describeStartWait(situation: OperationSituation): string | undefined {
+  const { writer, all } = situation.members;
+  if (!writer) return "a primary";
+  const missing = all.map((one) => describeReadinessWait(one, situation));
+  return missing.find((why) => why !== undefined);
+}
+
+export const stopClusterProcedure = createProcedure(true);
+export const startClusterProcedure = createProcedure(false);

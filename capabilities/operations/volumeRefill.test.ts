@@ -1,0 +1,191 @@
+/** Tests a rebuild with `from: backup`, in which a Job restores the volume before the pod starts. */
+import { beforeEach, describe, expect, test } from "vitest";
+import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../test/kit/controller/backupHarness";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
+import type { StatefulSet } from "../../lib/kube/objects";
+import { chooseRebuildBackup } from "./chooseBackup";
+
+const UUID = "5e0c0000-0000-4000-8000-000000000001";
+const CLAIM = "PersistentVolumeClaim retail/data-shop-2-0";
+let w: OperationTestHarness;
+let clusterId: string;
+
+beforeEach(async () => {
+  w = new OperationTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  clusterId = w.cluster().status?.clusterId ?? "";
+  const metadata = { name: "data-shop-2-0", namespace: "retail", uid: "old" };
+  w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
+  w.kube.put(backup("nightly", {}));
+});
+
+function backup(name: string, status: object): MySQLBackup {
+  const path = `${clusterId}/base/${name}`;
+  const good = { phase: "Succeeded", path, gtid: `${UUID}:1-2000`, store: SAMPLE_BACKUP_STORES.stores?.[0] };
+  return {
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackup",
+    spec: { cluster: "shop" },
+    metadata: { name, namespace: "retail", labels: { "porpoise.dev/cluster": "shop" } },
+    status: { endTime: "2026-11-21T02:30:00Z", ...good, ...status },
+  } as MySQLBackup;
+}
+
+const set = () => w.kube.find<StatefulSet>("StatefulSet retail/shop-2")!;
+const jobName = () => w.jobs()[0]?.metadata.name ?? "none";
+
+/** Starts the rebuild and simulates Kubernetes deleting the pod and its old volume. */
+async function startRebuild(): Promise<void> {
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
+  await w.run();
+  expect(set().spec?.replicas).toBe(0);
+  w.kube.objects.delete("Pod retail/shop-2-0");
+  w.agents.members.delete("shop-2");
+  await w.run();
+}
+
+/** Simulates Kubernetes creating the missing objects and the primary adding the new member as a voter. */
+function joinNewMember(): void {
+  w.syncStatefulSets();
+  const { metadata } = w.kube.find(CLAIM) ?? { metadata: { name: "data-shop-2-0", namespace: "retail" } };
+  w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { ...metadata, uid: "new" } });
+  const voters = ["shop-0.1", "shop-1.1", "shop-2.2"];
+  const { configuration } = w.agents.members.get("shop-0")!;
+  for (const [name, member] of [...w.agents.members, ["shop-2", w.agents.members.get("shop-1")!] as const])
+    w.agents.members.set(name, {
+      ...member,
+      ...(name === "shop-2" && { name, memberId: "shop-2.2" }),
+      configuration: { ...configuration!, voters },
+    });
+}
+
+test("a rebuild from a backup starts the pod only after a Job has restored the new volume", async () => {
+  await startRebuild();
+  expect(w.kube.find(CLAIM)?.metadata.annotations).toEqual({ "porpoise.dev/restored": "begun" });
+  const [job] = w.jobs();
+  expect(w.getJobConfig(job)).toMatchObject({ path: `${clusterId}/base/nightly`, joins: true });
+  const volumes = job?.spec?.template.spec?.volumes ?? [];
+  expect(volumes).toContainEqual({ name: "data", persistentVolumeClaim: { claimName: "data-shop-2-0" } });
+  expect(job?.spec?.template.spec?.affinity).toEqual(set().spec?.template.spec?.affinity);
+  w.startJobs();
+  await w.run();
+  expect(set().spec?.replicas).toBe(0);
+  expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "restore shop-2 Running"]);
+  expect(w.getProgressMessage("act")).toMatch(/^Waiting for the volume of shop-2: Restoring s3:.*nightly/);
+  w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
+  await w.run();
+  await w.run();
+  expect(set().spec?.replicas).toBe(1);
+  expect(w.jobs()).toEqual([]);
+  joinNewMember();
+  await w.run();
+  expect(w.status("act")).toMatchObject({
+    phase: "Succeeded",
+    result: "Rebuilt shop-2 from backup nightly and the primary's binary logs.",
+  });
+});
+
+test("a failed restore deletes the partial volume, emits an event and falls back to cloning", async () => {
+  await startRebuild();
+  w.startJobs();
+  w.finishJob(jobName(), { error: "data.0000.tar.zst is broken." }, 1);
+  await w.run();
+  expect(w.kube.find(CLAIM)).toBeUndefined();
+  expect(w.events("CloneFailed")).toEqual([
+    "Failed to restore shop-2 from backup nightly: data.0000.tar.zst is broken. Cloning another instance instead.",
+  ]);
+  await w.run();
+  expect(set().spec?.replicas).toBe(1);
+  joinNewMember();
+  await w.run();
+  expect(w.status("act").result).toBe("Rebuilt shop-2 by cloning another instance.");
+});
+
+test("falls back to cloning when the restore Job has not started after 15 minutes", async () => {
+  await startRebuild();
+  const [job] = w.jobs();
+  const creationTimestamp = new Date(w.nowMs).toISOString();
+  w.kube.put({ ...job, metadata: { ...job.metadata, creationTimestamp } });
+  w.startJobs({ phase: "Pending" });
+  w.nowMs += 890_000;
+  await w.run();
+  expect(set().spec?.replicas).toBe(0);
+  w.nowMs += 20_000;
+  await w.run();
+  expect(w.events("CloneFailed")[0]).toMatch("It has not begun in time: it waited for its pod to start");
+});
+
+test("finishes the restore and starts the pod even if the operation is deleted", async () => {
+  await startRebuild();
+  w.kube.objects.delete("MySQLOperation retail/act");
+  w.restartController();
+  await w.sweep();
+  w.startJobs();
+  w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
+  await w.run();
+  await w.run();
+  expect(set().spec?.replicas).toBe(1);
+});
+
+test("keeps the volume when no backup is recent enough", async () => {
+  const primary = w.agents.members.get("shop-0")!;
+  w.agents.members.set("shop-0", { ...primary, purged: `${UUID}:1-2001` });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
+  await w.run();
+  expect(w.status("act")).toMatchObject({
+    phase: "Failed",
+    result:
+      "The newest backup, nightly, is too old: the primary has purged the binary logs that are needed to catch up from it. Take a new backup, or set rebuild.from: clone.",
+  });
+  expect(w.kube.find(CLAIM)?.metadata.uid).toBe("old");
+});
+
+describe("chooseRebuildBackup", () => {
+  const choose = (all: MySQLBackup[], purged?: string) =>
+    chooseRebuildBackup(all, { cluster: "shop", clusterId, ...(purged !== undefined && { purged }) });
+
+  test.each<[string, () => MySQLBackup[], string | undefined, object]>([
+    [
+      "chooses the newest successful backup",
+      () => [backup("a", {}), backup("b", { endTime: "2026-11-22T02:30:00Z" })],
+      `${UUID}:1-9`,
+      { name: "b" },
+    ],
+    [
+      "skips a failed backup",
+      () => [backup("a", {}), backup("b", { endTime: "2026-11-22T02:30:00Z", phase: "Failed" })],
+      "",
+      { name: "a" },
+    ],
+    [
+      "skips a backup of an earlier cluster with the same name",
+      () => [backup("a", { path: "7d3c/base/a" })],
+      "",
+      {
+        refused:
+          "shop has no successful physical backup in its namespace. Take a new backup, or set rebuild.from: clone.",
+      },
+    ],
+    [
+      "accepts a backup whose GTID set is not in its status",
+      () => [backup("a", { gtid: undefined })],
+      `${UUID}:1-9`,
+      { name: "a" },
+    ],
+    [
+      "skips a backup with a malformed GTID set",
+      () => [backup("a", { gtid: "all" })],
+      "",
+      { refused: expect.stringMatching(/^The newest backup, a, is too old/) as string },
+    ],
+    [
+      "accepts a backup when an older agent does not report purged GTIDs",
+      () => [backup("a", {})],
+      undefined,
+      { name: "a" },
+    ],
+  ])("%s", (_, all, purged, choice) => {
+    expect(choose(all(), purged)).toEqual(choice);
+  });
+});

@@ -1,0 +1,168 @@
+/**
+ * Restores the volume of an instance that is being rebuilt from a backup. The old volume has been deleted,
+ * and the StatefulSet is scaled to zero and annotated with the backup's name. A Job restores the new volume.
+ * The pod then starts and joins as a new member. If the restore fails, the instance clones another one
+ * instead, so it always comes back. Progress depends only on observed state, not on the operation that
+ * requested the rebuild.
+ */
+import type { V1Affinity } from "@kubernetes/client-node";
+import type { RestoreJobConfig } from "../../api/wire/backups";
+import { ANNOTATION } from "../../api/kinds/labels";
+import { POD_PATHS } from "../../api/wire/paths";
+import { formatStoreUrl } from "../../api/kinds/storeLocation";
+import { resolveClusterForMember } from "../core/cluster/cluster";
+import type { ObservedInstance } from "../core/cluster/instance";
+import {
+  reconcileVolumeFill,
+  getVolumeFillJobRef,
+  getVolumeFillState,
+  getDataClaimRef,
+  type VolumeFillSource,
+  type VolumeFillTarget,
+} from "../backup/jobs/fillVolume";
+import { BACKUP_POD_PATHS, mountBackupEncryptionKey } from "../backup/jobs/jobs";
+import { removeJob } from "../backup/jobs/launch";
+import { buildStoreConfig } from "../backup/jobs/stores";
+import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../backup/jobs/permissions";
+import { resolveRestoreSource } from "../backup/jobs/restoreSource";
+import { recordKubeEvents } from "../../lib/kube/events";
+import type { KubeObject, KubeObjectRef, StatefulSet } from "../../lib/kube/objects";
+import type { Reconciler } from "../core/run/reconciler";
+import type { ReconcileContext } from "../core/run/context";
+import type { ObservedClusterState } from "../core/run/observed";
+
+/** Only progress is polled. The Job's completion triggers a reconciliation immediately. */
+const PROGRESS_INTERVAL_MS = 10_000;
+
+/** Cloning another instance is preferable to waiting longer for a node or an image. */
+const JOB_START_TIMEOUT_MS = 900_000;
+
+/** Runs after the instances reconciler and before the operations that wait for the restore. */
+export const volumeRefillReconciler: Reconciler = {
+  name: "filling",
+  rights: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION],
+  only: "running",
+  reconcile: reconcileVolumeRefills,
+  comeAgainMs: (_, observed) => (observed.filling === undefined ? undefined : PROGRESS_INTERVAL_MS),
+};
+
+type RefillingInstance = ObservedInstance & { readonly fillsFrom: string };
+
+export async function reconcileVolumeRefills(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const all = (context.observed.instances ?? []).filter(
+    (one): one is RefillingInstance => one.wanted && one.fillsFrom !== undefined,
+  );
+  if (all.length === 0) return {};
+  const progressByInstance: [string, string][] = [];
+  for (const instance of all) progressByInstance.push([instance.name, await refillVolume(context, instance)]);
+  return { filling: Object.fromEntries(progressByInstance) };
+}
+
+/** Advances the restore, and returns its progress as a sentence. */
+async function refillVolume(context: ReconcileContext, instance: RefillingInstance): Promise<string> {
+  const { name, fillsFrom } = instance;
+  const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, name));
+  if (claim?.metadata.deletionTimestamp !== undefined) return "The old volume is still being deleted.";
+  const volume = getVolumeFillState(claim);
+  // A volume that Porpoise did not create is never overwritten.
+  if (volume === "filled" || volume === "foreign") return releaseInstance(context, name);
+  const source = await resolveRestoreSource(
+    context.kube,
+    { backup: fillsFrom },
+    { cluster: context.cluster, asking: context.namespace },
+  );
+  const target = await buildRefillTarget(context, instance);
+  if ("waitsFor" in source)
+    return fallBackToClone(context, target, `The restore would have to wait for ${source.waitsFor}.`);
+  if ("failure" in source) return fallBackToClone(context, target, source.failure);
+  const progress = await reconcileVolumeFill(context, target, buildRestoreRequest(context, source));
+  if (progress.is === "under way") return progress.message;
+  return progress.is === "filled"
+    ? releaseInstance(context, name)
+    : fallBackToClone(context, target, progress.why);
+}
+
+function buildRestoreRequest(
+  { cluster }: ReconcileContext,
+  {
+    place,
+    path,
+    snapshot,
+  }: Extract<Awaited<ReturnType<typeof resolveRestoreSource>>, { readonly path: string }>,
+): VolumeFillSource {
+  const { encryption } = cluster.spec.backup ?? {};
+  const config: RestoreJobConfig = {
+    store: buildStoreConfig(place.place),
+    path,
+    data: POD_PATHS.data,
+    joins: true,
+    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
+    ...(snapshot && { snapshot: POD_PATHS.data }),
+  };
+  const doing = `Restoring ${formatStoreUrl(place.place, path)}`;
+  const snapshotSource = snapshot && { snapshot };
+  return {
+    command: "restore",
+    config,
+    place,
+    secrets: mountBackupEncryptionKey(cluster),
+    doing,
+    mark: path,
+    ...snapshotSource,
+  };
+}
+
+const buildStatefulSetRef = ({ namespace }: ReconcileContext, name: string): KubeObjectRef => ({
+  apiVersion: "apps/v1",
+  kind: "StatefulSet",
+  namespace,
+  name,
+});
+
+async function buildRefillTarget(
+  context: ReconcileContext,
+  { name, group, fillsFrom }: RefillingInstance,
+): Promise<VolumeFillTarget> {
+  const set = await context.kube.get<StatefulSet>(buildStatefulSetRef(context, name));
+  // The volume may be bound to the Job's node, so the Job must obey the instance's anti-affinity rules.
+  const affinity: V1Affinity | undefined = set?.spec?.template.spec?.affinity;
+  return {
+    instance: name,
+    cluster: resolveClusterForMember(context.cluster, { name, group }),
+    job: `${name}-refill`,
+    purpose: "restore",
+    version: fillsFrom,
+    beginWithinMs: JOB_START_TIMEOUT_MS,
+    ...(affinity && { affinity }),
+  };
+}
+
+/** Removes the annotation, so that the next reconciliation scales the StatefulSet up again. */
+async function releaseInstance(context: ReconcileContext, name: string): Promise<string> {
+  const ref = buildStatefulSetRef(context, name);
+  await context.kube.patch(ref, { metadata: { annotations: { [ANNOTATION.fillFrom]: null } } });
+  context.applier.forget({ ...ref, metadata: { name, namespace: context.namespace } });
+  return "The pod is about to start.";
+}
+
+/**
+ * Deletes the partly restored volume. Kubernetes creates an empty one, and the member clones another
+ * instance.
+ */
+async function fallBackToClone(
+  context: ReconcileContext,
+  target: VolumeFillTarget,
+  why: string,
+): Promise<string> {
+  const { kube, log, cluster, now } = context;
+  const { instance, version } = target;
+  await removeJob(kube, getVolumeFillJobRef(context, target));
+  const ref = getDataClaimRef(context, instance);
+  const claim = await kube.get<KubeObject>(ref);
+  if (claim) await kube.delete(ref, claim.metadata.uid);
+  const message = `Failed to restore ${instance} from backup ${version}: ${why} Cloning another instance instead.`;
+  await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "CloneFailed", message }], now);
+  return releaseInstance(context, instance);
+}

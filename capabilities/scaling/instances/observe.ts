@@ -1,0 +1,87 @@
+/** Reads a member's state from its StatefulSet and pod. */
+import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import {
+  INSTANCES_GROUP,
+  WITNESS_GROUP,
+  type MemberGroupName,
+  type MemberKind,
+  type DeclaredMember,
+} from "../../../api/kinds/members";
+import { parseInstanceOrdinal } from "../../../api/kinds/names";
+import { getContainerMemoryBytes } from "../../../api/plan/resize";
+import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/startupOptions";
+import type { Pod, StatefulSet } from "../../../lib/kube/objects";
+import { findPodProblem } from "../../core/cluster/podProblem";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { getRequestedPodResources, getActualPodResources } from "../../core/cluster/podResize";
+
+/** Uses the labels, so it also works for a member that is no longer in the spec. */
+export function inferMemberFromStatefulSet(clusterName: string, { metadata }: StatefulSet): DeclaredMember {
+  const group: MemberGroupName = metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP;
+  const kind: MemberKind =
+    group === INSTANCES_GROUP ? "voter" : group === WITNESS_GROUP ? "witness" : "learner";
+  return {
+    name: metadata.name,
+    kind,
+    group,
+    ordinal: parseInstanceOrdinal(clusterName, metadata.name) ?? 0,
+    delay: "0s",
+  };
+}
+
+/** Checks that Kubernetes has observed the desired template, so that a new pod will use it. */
+export function isStatefulSetUpToDate(existing: StatefulSet | undefined, revision: string): boolean {
+  const { metadata, spec, status } = existing ?? {};
+  const own = spec?.template.metadata?.annotations?.[ANNOTATION.revision];
+  return own === revision && (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 1);
+}
+
+export const findMemberPod = (name: string, pods: readonly Pod[]): Pod | undefined =>
+  pods.find((pod) => pod.metadata.labels?.[LABEL.member] === name);
+
+/** Returns the UID of the StatefulSet that owns the member's pod, if any. */
+export const getPodControllerUid = (name: string, pods: readonly Pod[]): string | undefined =>
+  findMemberPod(name, pods)?.metadata.ownerReferences?.find(({ controller }) => controller)?.uid;
+
+type ObservedPod = NonNullable<ObservedInstance["pod"]>;
+
+export function observeMemberPod(name: string, pods: readonly Pod[]): ObservedInstance["pod"] {
+  const found = findMemberPod(name, pods);
+  if (!found) return undefined;
+  const { metadata, spec, status } = found;
+  const trouble = findPodProblem(found);
+  const startedWith = parseOptionsJson(metadata.annotations?.[STARTUP_OPTIONS_ANNOTATION]);
+  const revision = metadata.annotations?.[ANNOTATION.revision];
+  const zone = metadata.labels?.["topology.kubernetes.io/zone"];
+  return {
+    uid: metadata.uid,
+    ip: status?.podIP,
+    node: spec?.nodeName,
+    ...(zone !== undefined && { zone }),
+    ...readPodTimestamps(found),
+    phase: status?.phase,
+    terminating: metadata.deletionTimestamp !== undefined,
+    ...(trouble && { trouble }),
+    ...(startedWith && { startedWith }),
+    ...(revision !== undefined && { revision }),
+    ...observeMysqlContainer(found),
+  };
+}
+
+function readPodTimestamps({ metadata, status }: Pod): Pick<ObservedPod, "createdAt" | "readySince"> {
+  const ready = status?.conditions?.find((one) => one.type === "Ready" && one.status === "True");
+  const [createdAt, readySince] = [metadata.creationTimestamp, ready?.lastTransitionTime];
+  return {
+    ...(createdAt !== undefined && { createdAt: String(createdAt) }),
+    ...(readySince !== undefined && { readySince: String(readySince) }),
+  };
+}
+
+function observeMysqlContainer(pod: Pod): Pick<ObservedPod, "image" | "memoryBytes"> {
+  const image = pod.spec?.containers?.find(({ name }) => name === "mysql")?.image;
+  // Older kubelets do not report the actual resources, so the spec is the fallback.
+  const memoryBytes = getContainerMemoryBytes(
+    getActualPodResources(pod) ?? getRequestedPodResources(pod) ?? {},
+  );
+  return { ...(image !== undefined && { image }), ...(memoryBytes !== undefined && { memoryBytes }) };
+}

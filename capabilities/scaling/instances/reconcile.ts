@@ -1,0 +1,344 @@
+/**
+ * Applies the members' objects and observes their pods. scaleIn.ts removes members. A member that would
+ * depend on an object that Porpoise is not known to own is neither created nor changed (foreign.ts).
+ */
+import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { INSTANCES_GROUP, listDeclaredMembers, type DeclaredMember } from "../../../api/kinds/members";
+import { resourceNames } from "../../../api/kinds/names";
+import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { getOptionSetName } from "../../../api/plan/groups";
+import { computeChangePlan } from "../../../api/plan/plan";
+import { resolveComponentImage } from "../../../api/mysql/images";
+import { countToleratedFailures } from "../../../api/plan/quorum";
+import { needsDualStackAddresses } from "../../../api/plan/services";
+import type { PlanMemberState } from "../../../api/plan/state";
+import { ObjectApplyError, type ObjectApplyOptions } from "../../../lib/kube/apply";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { resolveClusterForGroup, isStopRequested } from "../../core/cluster/cluster";
+import { protectVolumesFromPruning } from "../../core/cluster/volumes";
+import { getClusterLocation, type ReconcileContext } from "../../core/run/context";
+import { type KubeObject, type Pod, toObjectRef, type StatefulSet } from "../../../lib/kube/objects";
+import type { ForeignObject } from "../../../lib/kube/foreign";
+import type { PersistentApiRejection } from "../../../lib/kube/errors";
+import { buildPodRbacObjects } from "./podRbac";
+import { findKubectlRestartRequest } from "./rolloutRestart";
+import { buildVoterDisruptionBudget } from "./disruptionBudget";
+import { findInstancesOnDeletedVolumes, listClusterVolumeClaims } from "./deletedVolumes";
+import { buildMissingExtraClaims } from "./extraVolumes";
+import { findPodPrerequisiteBlocker, type ApplyProblems } from "../../core/run/podBlockers";
+import {
+  getPodControllerUid,
+  findMemberPod,
+  isStatefulSetUpToDate,
+  inferMemberFromStatefulSet,
+  observeMemberPod,
+} from "./observe";
+import { computePodRevision, type MemberPodInput } from "./pod";
+import { holdsEmptyDirData, computeEmptyDirMaxUnavailable } from "./emptyDirStorage";
+import { terminateLingeringPods } from "./lingering";
+import { explainImagePullFailures } from "./pullSecrets";
+import { readPodRejections } from "./podRejections";
+import { observeInstanceResize } from "./sizes";
+import { buildStatefulSet } from "./statefulset";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { PartialReconcileError } from "../../core/run/runReconcilers";
+import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
+
+/** Runs after the config reconciler, because the pods record their startup options. */
+export async function reconcileInstances(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const { cluster, name, kube, namespace, applier } = context;
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
+  const [sets, pods] = await Promise.all([
+    kube.list<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, labels }),
+    kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels }),
+  ]);
+  await terminateLingeringPods(context, pods);
+  const wanted = listDeclaredMembers(cluster);
+  // A failure to list volumes is thrown at the end, so that it blocks nothing else.
+  let listError: unknown;
+  const claims = await listClusterVolumeClaims(context).catch((error: unknown) => void (listError = error));
+  const deleted = await findInstancesOnDeletedVolumes(context, claims ? wanted : [], {
+    pods,
+    claims: claims ?? [],
+  });
+  // No pod depends on this, and the next reconcile retries.
+  await protectVolumesFromPruning(kube, claims ?? []).catch((error: unknown) =>
+    context.log?.warn(
+      { cluster: `${namespace}/${name}`, error: getErrorMessage(error) },
+      "failed to protect volumes from GitOps pruning",
+    ),
+  );
+  const existing = new Map(sets.map((set) => [set.metadata.name, set]));
+  const { fresh, left } = diffMembers(
+    sets.map((set) => inferMemberFromStatefulSet(name, set)),
+    wanted,
+  );
+  const built = wanted.map((member) => {
+    const before = existing.get(member.name);
+    return buildStatefulSet(
+      {
+        ...buildMemberInput(context, member),
+        replicas: computeReplicas(context, { set: before, pod: findMemberPod(member.name, pods) }),
+      },
+      before,
+    );
+  });
+  built.filter((set) => fresh.has(set.metadata.name)).forEach((set) => applier.forget(set));
+  const isAtRisk = wanted.some(({ name, kind }) => kind !== "learner" && deleted.has(name));
+  const objects = [...buildSupportingObjects(context, { wanted, left, isAtRisk, claims }), ...built];
+  const applied = await applyAll(context, objects);
+  const { foreign } = applied;
+  await startDepartingMembers(
+    context,
+    left.flatMap((member) => existing.get(member.name) ?? []),
+  );
+  const podless = wanted
+    .flatMap((member) => (findMemberPod(member.name, pods) ? [] : (existing.get(member.name) ?? [])))
+    .filter(({ spec }) => spec?.replicas !== 0);
+  const refusals = await readPodRejections(context, podless);
+  const present = await Promise.all(
+    wanted.map(async (member) => {
+      const refused = refusals.get(member.name);
+      const stored = { pods, existing: existing.get(member.name), refused };
+      const blockedBy = findPodPrerequisiteBlocker(context, applied, member);
+      const leaving = await isLeftoverFromScaleIn(context, member, stored);
+      const volumeDeleted = deleted.has(member.name) && !leaving;
+      const found = observeInstance(context, member, { ...stored, blockedBy, volumeDeleted });
+      return { ...found, ...(leaving && { leaving }) };
+    }),
+  );
+  const found: Partial<ObservedClusterState> = {
+    ...(foreign.length > 0 && { foreign }),
+    instances: [
+      ...(await explainImagePullFailures(context, present)),
+      ...left.map((member) => ({
+        ...pickIdentity(member),
+        wanted: false,
+        ...observeStatefulSet(existing.get(member.name)),
+        pod: observeMemberPod(member.name, pods),
+      })),
+    ],
+  };
+  const error = applied.error ?? listError;
+  if (error !== undefined) throw new PartialReconcileError(found, error);
+  return found;
+}
+
+/**
+ * Finds the members to add (`fresh`) and remove (`left`), using the plan that admission prints
+ * (api/plan/plan.ts).
+ */
+function diffMembers(
+  present: readonly DeclaredMember[],
+  wanted: readonly DeclaredMember[],
+): { readonly fresh: ReadonlySet<string>; readonly left: readonly PlanMemberState[] } {
+  const steps = computeChangePlan({ found: { members: present }, wanted: { members: wanted } });
+  const members = (what: "add" | "remove") => steps.flatMap((step) => (step.do === what ? step.members : []));
+  return { fresh: new Set(members("add").map(({ name }) => name)), left: members("remove") };
+}
+
+/**
+ * Returns an apply error instead of throwing it, so that the instances can be observed first. `foreign`
+ * includes the name conflicts found by earlier reconcilers.
+ */
+async function applyAll(
+  context: ReconcileContext,
+  objects: readonly KubeObject[],
+): Promise<
+  ApplyProblems & { readonly foreign: readonly ForeignObject[]; readonly error?: ObjectApplyError }
+> {
+  const all = (found: readonly ForeignObject[]) => appendNameConflicts(context, found).foreign ?? [];
+  try {
+    return { foreign: all(await context.applier.applyAll(objects, buildApplyOptions(context))) };
+  } catch (error) {
+    if (!(error instanceof ObjectApplyError)) throw error;
+    return { foreign: all(error.foreign), failed: error.failures, error };
+  }
+}
+
+/**
+ * Skips a StatefulSet whose pod would depend on a conflicting object. Skips all of them if a prerequisite
+ * reconciler failed, because object ownership and the MySQL options are then unknown.
+ */
+function buildApplyOptions(context: ReconcileContext): ObjectApplyOptions {
+  return {
+    // Pods depend on the RBAC objects, but not on the disruption budget or on other StatefulSets.
+    dependents: ({ kind }) =>
+      ["PodDisruptionBudget", "StatefulSet"].includes(kind) ? "no pod" : "every pod",
+    isLeftOut({ kind, metadata }, met) {
+      if (kind !== "StatefulSet") return false;
+      const member = { name: metadata.name, group: metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP };
+      const foreign = [...(context.observed.foreign ?? []), ...met];
+      return findPodPrerequisiteBlocker(context, { foreign }, member) !== undefined;
+    },
+  };
+}
+
+/**
+ * A stopped cluster starts no pods, and stop.ts scales down the running ones in order. Otherwise all members
+ * start together, except those whose volumes are being populated (operations/filling.ts). An orphaned pod is
+ * kept for the StatefulSet that will adopt it (storage/template.ts).
+ */
+function computeReplicas(
+  { cluster }: ReconcileContext,
+  { set, pod }: { readonly set: StatefulSet | undefined; readonly pod: Pod | undefined },
+): number {
+  if (set?.metadata.annotations?.[ANNOTATION.fillFrom] !== undefined) return 0;
+  return isStopRequested(cluster) ? (set?.spec?.replicas ?? (pod ? 1 : 0)) : 1;
+}
+
+function observeStatefulSet(set: StatefulSet | undefined): Pick<ObservedInstance, "replicas" | "fillsFrom"> {
+  const fillsFrom = set?.metadata.annotations?.[ANNOTATION.fillFrom];
+  return set === undefined
+    ? {}
+    : { replicas: set.spec?.replicas ?? 1, ...(fillsFrom !== undefined && { fillsFrom }) };
+}
+
+/** Members that are being removed may still hold votes that an election needs. */
+async function startDepartingMembers(
+  { cluster, kube }: ReconcileContext,
+  left: readonly StatefulSet[],
+): Promise<void> {
+  if (isStopRequested(cluster)) return;
+  const down = left.filter((set) => set.spec?.replicas === 0);
+  await Promise.all(down.map((set) => kube.patch(toObjectRef(set), { spec: { replicas: 1 } })));
+}
+
+function buildMemberInput(
+  { cluster, settings, observed }: ReconcileContext,
+  member: DeclaredMember,
+): MemberPodInput {
+  const { options = {}, poolOptions = {} } = observed;
+  const size = member.kind === "witness" ? "" : getOptionSetName(cluster.spec, member);
+  const own = size === "" ? options : (poolOptions[size] ?? {});
+  return {
+    cluster: resolveClusterForGroup(cluster, member.group, member.ordinal),
+    member,
+    options: own,
+    settings,
+  };
+}
+
+interface SupportingObjectsInput {
+  readonly wanted: readonly DeclaredMember[];
+  readonly left: readonly PlanMemberState[];
+  /** A voter's volume was deleted and will disappear with its pod (deletedVolumes.ts). */
+  readonly isAtRisk: boolean;
+  /** Undefined if the claims could not be listed. */
+  readonly claims: readonly KubeObject[] | void;
+}
+
+function buildSupportingObjects(
+  context: ReconcileContext,
+  { wanted, left, isAtRisk, claims }: SupportingObjectsInput,
+): readonly KubeObject[] {
+  const { spec } = context.cluster;
+  const place = getClusterLocation(context);
+  const pools = (spec.readReplicas ?? []).map((pool) => pool.name);
+  const voters = [...wanted, ...left].filter(({ kind }) => kind !== "learner").length;
+  const instances = [...wanted, ...left].map((member) => member.name);
+  const accounts = [
+    ...new Set([spec.pod, spec.witness?.pod, ...(spec.readReplicas ?? []).map(({ pod }) => pod)]),
+  ].flatMap((pod) => pod?.serviceAccountName ?? []);
+  // If no voter can be spared, a drain could destroy the last copy of the data.
+  const allowed = usesEphemeralStorage(spec)
+    ? computeEmptyDirMaxUnavailable(context.cluster, voters)
+    : spec.pdb.maxUnavailable;
+  const maxUnavailable = isAtRisk && countToleratedFailures(voters) === 0 ? 0 : allowed;
+  const extra = claims ? buildMissingExtraClaims(context.cluster, wanted, claims) : [];
+  // A claim that was just deleted must be applied again.
+  extra.forEach((claim) => context.applier.forget(claim));
+  return [
+    ...extra,
+    ...buildPodRbacObjects(place, {
+      instances,
+      pools,
+      accounts: [...new Set(accounts)],
+      bothFamilies: needsDualStackAddresses(spec),
+    }),
+    buildVoterDisruptionBudget(place, { voters, maxUnavailable, pools }),
+  ];
+}
+
+function pickIdentity({
+  name,
+  kind,
+  group,
+}: PlanMemberState): Pick<ObservedInstance, "name" | "kind" | "group"> {
+  return { name, kind, group };
+}
+
+/**
+ * Checks whether the pod belongs to a StatefulSet that a scale-in removed, and its volume is being deleted.
+ * If it became a voter again in its last seconds, that vote would be lost with the volume, and a cluster of
+ * one would lose quorum permanently.
+ */
+async function isLeftoverFromScaleIn(
+  { initialised, kube, namespace }: ReconcileContext,
+  { name }: DeclaredMember,
+  { pods, existing }: MemberObjects,
+): Promise<boolean> {
+  const controller = getPodControllerUid(name, pods);
+  // Leftover pods of a deleted cluster with the same name are irrelevant to an uninitialised cluster.
+  if (!initialised || controller === undefined || controller === existing?.metadata.uid) return false;
+  const ref = {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    namespace,
+    name: resourceNames.dataVolume(name),
+  };
+  const claim = await kube.get<KubeObject>(ref);
+  return claim === undefined || claim.metadata.deletionTimestamp !== undefined;
+}
+
+interface MemberObjects {
+  readonly pods: readonly Pod[];
+  readonly existing?: StatefulSet;
+  /** A `waitsFor` phrase. */
+  readonly blockedBy?: string;
+  readonly refused?: PersistentApiRejection;
+  readonly volumeDeleted?: boolean;
+}
+
+function observeInstance(
+  context: ReconcileContext,
+  member: DeclaredMember,
+  { pods, existing, blockedBy, refused, volumeDeleted = false }: MemberObjects,
+): ObservedInstance {
+  const input = buildMemberInput(context, member);
+  const revision = computePodRevision(input);
+  const options = member.kind === "witness" ? {} : { options: input.options };
+  const settled = blockedBy === undefined && isStatefulSetUpToDate(existing, revision);
+  const restart = volumeDeleted
+    ? {
+        why: `volume ${resourceNames.dataVolume(member.name)} was deleted and must be replaced`,
+        force: false,
+      }
+    : findKubectlRestartRequest(existing, findMemberPod(member.name, pods));
+  const target = {
+    revision,
+    image: resolveComponentImage("engine", input.cluster.spec, context.settings.images),
+    settled,
+    ...(context.cluster.spec.readOnly && { refusesWrites: true as const }),
+    ...(blockedBy !== undefined && { blockedBy }),
+    ...(restart && { restart }),
+    ...options,
+  };
+  const found = {
+    ...pickIdentity(member),
+    ...observeStatefulSet(existing),
+    pod: observeMemberPod(member.name, pods),
+  };
+  return {
+    ...found,
+    wanted: true,
+    target,
+    ...observeInstanceResize(
+      { ...found, target },
+      { input, existing, pod: findMemberPod(member.name, pods) },
+    ),
+    ...(refused && { refused }),
+    ...(volumeDeleted && { volumeDeleted }),
+    ...(holdsEmptyDirData(context, found.pod) && { dataInPod: true as const }),
+  };
+}

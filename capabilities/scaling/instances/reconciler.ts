@@ -1,0 +1,103 @@
+/** The reconcilers that create members, remove them, and stop a cluster. */
+import type { ConditionReason } from "../../../api/kinds/conditions";
+import { resourceNames } from "../../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import type { Reconciler } from "../../core/run/reconciler";
+import {
+  joinInstanceNames,
+  stalledCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+import { POD_RBAC_PERMISSIONS } from "./podRbac";
+import { reconcileInstances } from "./reconcile";
+import { reconcileScaleIn } from "./scaleIn";
+import { reconcileClusterStop } from "./stop";
+import { buildDeletedVolumeEvents, buildDeletedVolumeConditions } from "./deletedVolumeStatus";
+
+/** Runs after the reconcilers that the pods depend on. */
+export const instancesReconciler: Reconciler = {
+  name: "instances",
+  rights: [
+    {
+      apiVersion: "apps/v1",
+      kinds: ["StatefulSet"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "creates one for each instance",
+    },
+    {
+      apiVersion: "v1",
+      kinds: ["Pod"],
+      verbs: ["get", "list", "watch"],
+      why: "observes the state of a cluster's pods",
+    },
+    {
+      apiVersion: "v1",
+      kinds: ["PersistentVolumeClaim"],
+      verbs: ["get", "list", "watch", "create", "patch", "delete"],
+      why: "finds retained volumes and creates those of `storage.extra`. Deletes volumes only if the spec requests it, as with `deletion.volumes: delete`, or to rebuild an instance",
+    },
+    {
+      apiVersion: "policy/v1",
+      kinds: ["PodDisruptionBudget"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "preserves quorum during node drains. Delete is needed for the same reason as for ConfigMaps",
+    },
+    ...POD_RBAC_PERMISSIONS,
+  ],
+  podsDependOnIt: true,
+  reconcile: reconcileInstances,
+  conditions: (facts) => [
+    ...buildDeletedVolumeConditions(facts),
+    ...buildPodProblemConditions(facts),
+    ...buildPodRejectionConditions(facts),
+  ],
+  events: buildDeletedVolumeEvents,
+};
+
+/** Runs after the members reconciler, because the leader's status decides which members can be removed. */
+export const scaleInReconciler: Reconciler = {
+  name: "retirement",
+  only: "running",
+  reconcile: reconcileScaleIn,
+  events: ({ observed }) =>
+    (observed.retirement?.removed ?? []).map(({ name, volume }) => {
+      const fate = volume === "retain" ? "is retained" : "is deleted";
+      const data =
+        volume === "none"
+          ? "Its data is deleted with its pod"
+          : `Its volume ${resourceNames.dataVolume(name)} ${fate}`;
+      return {
+        reason: "MemberRemoved",
+        message: `Removed ${name} from the cluster. ${data}.`,
+      };
+    }),
+};
+
+/** Runs instead of the reconcilers that restart or remove the pods of a running cluster. */
+export const clusterStopReconciler: Reconciler = {
+  name: "stop",
+  only: "stopped",
+  reconcile: reconcileClusterStop,
+};
+
+/** Reports a pod problem that needs manual intervention. */
+function buildPodProblemConditions({ observed }: ClusterStatusContext): readonly ConditionFinding[] {
+  const stallingReasons = ["Unschedulable", "ImagePull", "SecretIncomplete"];
+  const troubled = (observed.instances ?? []).find(({ pod }) =>
+    stallingReasons.includes(pod?.trouble?.reason ?? ""),
+  );
+  const trouble = troubled?.pod?.trouble;
+  return troubled && trouble
+    ? [stalledCondition(trouble.reason as ConditionReason, `${troubled.name}: ${trouble.message}`)]
+    : [];
+}
+
+function buildPodRejectionConditions({ members }: ClusterStatusContext): readonly ConditionFinding[] {
+  const without = members.all.filter(({ refused }) => refused !== undefined);
+  const refused = without[0]?.refused;
+  if (!refused) return [];
+  const pods = without.length === 1 ? "pod" : "pods";
+  const message = `Kubernetes cannot create the ${pods} for ${joinInstanceNames(without)}: ${refused.message}`;
+  return [stalledCondition(refused.reason, message)];
+}

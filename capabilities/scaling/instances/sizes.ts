@@ -1,0 +1,50 @@
+/** Adjusts an observed instance for an in-place resize of CPU and memory. */
+import type { ContainerResources } from "../../../api/plan/resize";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { listOptionsNeedingRestart } from "../../core/cluster/startupOptions";
+import { buildMysqlResources } from "../../core/cluster/pods/resources";
+import { evaluatePodResize } from "../../core/cluster/podResize";
+import type { Pod, StatefulSet } from "../../../lib/kube/objects";
+import { computePodRevision, type MemberPodInput } from "./pod";
+
+type ResizeFields = Pick<ObservedInstance, "pod" | "target" | "sizing">;
+
+interface ResizeSources {
+  readonly input: MemberPodInput;
+  readonly existing: StatefulSet | undefined;
+  readonly pod: Pod | undefined;
+}
+
+/** Returns only the fields to override. A witness is never resized in place. */
+export function observeInstanceResize(
+  { pod, target }: ResizeFields,
+  { input, existing, pod: found }: ResizeSources,
+): ResizeFields {
+  const { cluster, member } = input;
+  if (!pod || !target || member.kind === "witness") return {};
+  const revisionWith = (own: ContainerResources): string => {
+    const spec = { ...cluster.spec, resources: own } as DefaultedCluster["spec"];
+    return computePodRevision({ ...input, cluster: { ...cluster, spec } });
+  };
+  const wanted = buildMysqlResources(cluster);
+  const { revision, sizing, resizeFailed } = evaluatePodResize({
+    pod: found,
+    existing,
+    revision: target.revision,
+    wanted,
+    revisionWith,
+  });
+  if (revision === undefined) return {};
+  return {
+    pod: { ...pod, revision },
+    ...(resizeFailed !== undefined && { target: { ...target, resizeFailed } }),
+    // A pod that will be restarted anyway gets its new resources then.
+    ...(sizing && !isRestartPending({ pod, target }) && { sizing }),
+  };
+}
+
+function isRestartPending({ pod, target }: ResizeFields): boolean {
+  const options = listOptionsNeedingRestart(pod?.startedWith ?? {}, target?.options ?? {});
+  return target?.restart !== undefined || options.length > 0;
+}

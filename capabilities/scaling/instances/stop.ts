@@ -1,0 +1,31 @@
+/** Implements `spec.stopped`, in the order that cluster/stopOrder.ts decides. The volumes are kept. */
+import type { ReconcileContext } from "../../core/run/context";
+import type { KubeObjectRef } from "../../../lib/kube/objects";
+import { deleteClusterEndpointSlices } from "../../core/cluster/teardown";
+import { describeDisruptionWait } from "../../core/run/disruption";
+import type { ObservedClusterState } from "../../core/run/observed";
+import { decideNextStopStep, buildStopRequest } from "../../core/cluster/stopOrder";
+
+export async function reconcileClusterStop(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const { observed, cluster, now, kube, namespace, applier, disruption } = context;
+  const { instances } = observed;
+  if (!instances) return {};
+  const step = decideNextStopStep(instances, buildStopRequest(cluster, now));
+  if (step.do === "nothing") {
+    // Other pods will soon reuse the published addresses.
+    if (cluster.status?.phase !== "Stopped") await deleteClusterEndpointSlices(kube, cluster);
+    return { stop: {} };
+  }
+  if (step.do === "wait") return { stop: { waitsFor: step.waitsFor } };
+  const earlier = describeDisruptionWait(disruption);
+  if (earlier !== undefined) return { stop: { waitsFor: earlier } };
+  for (const name of step.instances) {
+    const ref: KubeObjectRef = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
+    await kube.patch(ref, { spec: { replicas: 0 } });
+    // If the cluster is started again right away, the identical StatefulSet must still be applied.
+    applier.forget({ ...ref, metadata: { name, namespace } });
+  }
+  return { stop: { waitsFor: step.waitsFor } };
+}

@@ -1,0 +1,41 @@
+/** Caches MySQLReadPools from the watch, so that a cluster without any costs no API request. */
+import { MYSQLREADPOOL_KIND, type MySQLReadPool } from "../../../api/kinds/mysqlreadpool";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { getClusterKeyForObject } from "../../../lib/kube/watchEvents";
+
+export type ReadPoolObject = MySQLReadPool & KubeObject;
+
+export class ReadPoolCache {
+  readonly kind = { kind: MYSQLREADPOOL_KIND, trim: (object: KubeObject): KubeObject => object };
+  private readonly pools = new Map<string, ReadPoolObject>();
+
+  /** `wake` is called with the cluster's key when a pool's size changes. */
+  constructor(private readonly wake: (cluster: string) => void = () => undefined) {}
+
+  /** Stores an object from a watch or a list. A status-only change does not wake the cluster. */
+  update(object: KubeObject): void {
+    const pool = object as ReadPoolObject;
+    const key = getPoolKey(pool);
+    const known = this.pools.get(key);
+    this.pools.set(key, pool);
+    const cluster = getClusterKeyForObject(pool);
+    const hasChanged =
+      known?.metadata.uid !== pool.metadata.uid || known?.spec.instances !== pool.spec.instances;
+    if (cluster !== undefined && hasChanged) this.wake(cluster);
+  }
+
+  remove(pool: ReadPoolObject): void {
+    this.pools.delete(getPoolKey(pool));
+  }
+
+  /** Returns the oldest first. */
+  listForCluster(cluster: string): readonly ReadPoolObject[] {
+    const age = ({ metadata }: ReadPoolObject): string =>
+      `${metadata.creationTimestamp ?? ""} ${metadata.name}`;
+    return [...this.pools.values()]
+      .filter((pool) => getClusterKeyForObject(pool) === cluster)
+      .sort((a, b) => (age(a) < age(b) ? -1 : 1));
+  }
+}
+
+const getPoolKey = ({ metadata }: ReadPoolObject): string => `${metadata.namespace ?? ""}/${metadata.name}`;

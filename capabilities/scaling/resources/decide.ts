@@ -1,0 +1,83 @@
+/**
+ * Decides the next step of an in-place pod resize. To grow, the container is resized before the buffer pool.
+ * To shrink, the container is resized only after mysqld has released the memory, because the kernel would
+ * otherwise kill it. If a step times out, the pod is restarted as for any other change. Pure.
+ */
+import { getContainerMemoryBytes } from "../../../api/plan/resize";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import type { PendingPodResize } from "../../core/cluster/podResize";
+
+/** The kubelet normally applies a resize within seconds. */
+const NODE_RESIZE_TIMEOUT_MS = 120_000;
+/** Allows mysqld to evict pages from a large buffer pool. */
+const BUFFER_POOL_SHRINK_TIMEOUT_MS = 900_000;
+/** The fraction of the new limit that may be in use when the limit takes effect. */
+const MAX_MEMORY_USAGE_RATIO = 0.9;
+
+export type PodResizeStep =
+  | { readonly do: "nothing" }
+  /** Record the start time. */
+  | { readonly do: "begin" }
+  | { readonly do: "wait"; readonly waitsFor: string }
+  | { readonly do: "ask" }
+  | { readonly do: "giveUp"; readonly why: string };
+
+const wait = (waitsFor: string): PodResizeStep => ({ do: "wait", waitsFor });
+
+export function decidePodResizeStep(
+  { name, target, member, pod, sizing }: ObservedInstance,
+  now: Date,
+): PodResizeStep {
+  if (!sizing || !target || pod?.terminating !== false) return { do: "nothing" };
+  const { note } = sizing;
+  if (note?.revision !== target.revision) return { do: "begin" };
+  const sinceMs = now.getTime() - Date.parse(note.since);
+  if (sizing.isAsked) return decideAfterRequest(sizing, sinceMs);
+  const blocker = isMemoryReduced(sizing) ? findShrinkBlocker(name, member, sizing) : undefined;
+  if (blocker === undefined) return { do: "ask" };
+  if (blocker === USAGE_NOT_REPORTED)
+    return {
+      do: "giveUp",
+      why: "the agent is from an older release and does not report mysqld's memory usage",
+    };
+  return sinceMs > BUFFER_POOL_SHRINK_TIMEOUT_MS
+    ? { do: "giveUp", why: `timed out after 15 minutes waiting for ${blocker}` }
+    : wait(blocker);
+}
+
+function decideAfterRequest({ said }: PendingPodResize, sinceMs: number): PodResizeStep {
+  const detail = said === undefined ? "" : ` (${said.reason}: ${said.message})`;
+  if (said?.reason === "Infeasible")
+    return { do: "giveUp", why: `the node cannot resize the pod in place${detail}` };
+  if (sinceMs > NODE_RESIZE_TIMEOUT_MS)
+    return { do: "giveUp", why: `the node did not resize the pod within 2 minutes${detail}` };
+  return wait(`the node to resize the pod${detail}`);
+}
+
+const isMemoryReduced = ({ has, to }: PendingPodResize): boolean =>
+  (getContainerMemoryBytes(to) ?? 0) < (getContainerMemoryBytes(has) ?? 0);
+
+const USAGE_NOT_REPORTED = "never";
+
+/**
+ * Returns what to wait for before the container's memory can be reduced, or undefined if that is safe now.
+ */
+function findShrinkBlocker(
+  name: string,
+  member: MemberStatus | undefined,
+  { to }: PendingPodResize,
+): string | undefined {
+  if (member === undefined) return `${name} to respond`;
+  if (member.options?.pending === true) return `${name} to shrink its buffer pool`;
+  const limit = to.limits?.["memory"];
+  // Exceeding a request does not get a process killed. Only a limit does.
+  if (limit === undefined) return undefined;
+  const { mysqldBytes, rssBytes } = member;
+  if (mysqldBytes === undefined)
+    return member.mysqld === "running" ? USAGE_NOT_REPORTED : `mysqld on ${name} to start`;
+  const used = mysqldBytes + (rssBytes?.agent ?? 0) + (rssBytes?.supervisor ?? 0);
+  return used <= MAX_MEMORY_USAGE_RATIO * (getContainerMemoryBytes(to) ?? 0)
+    ? undefined
+    : `mysqld on ${name} to release memory`;
+}

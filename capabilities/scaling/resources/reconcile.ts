@@ -1,0 +1,88 @@
+/** Applies the spec's CPU and memory to running pods, where Kubernetes can resize them in place. */
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import { computeChangePlan, findPlanStep } from "../../../api/plan/plan";
+import { isApiServerUnavailable } from "../../../lib/kube/errors";
+import { KubeError } from "../../../lib/kube/port";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { selectInstancesByName } from "../../core/cluster/planMembers";
+import { isPodResizeComplete, type PodResizeRecord } from "../../core/cluster/podResize";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import { buildPodPlanStates } from "../../core/run/restarts";
+import { decidePodResizeStep } from "./decide";
+
+/** A failure reason is embedded in other messages, so it is kept short. */
+const MAX_REASON_LENGTH = 300;
+
+/** Runs before the rollout, which restarts the pods that cannot be resized in place. */
+export async function reconcilePodResizes(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const { all } = context.members;
+  const done = all.filter(({ sizing }) => sizing !== undefined && isPodResizeComplete(sizing));
+  await Promise.all(done.map((instance) => recordResize(context, instance, { done: true })));
+  const due = selectInstancesToResize(all);
+  const resizes = await Promise.all(due.map((instance) => advance(context, instance)));
+  return resizes.length === 0 ? {} : { resizes };
+}
+
+/** Uses the same plan that admission prints. */
+function selectInstancesToResize(all: readonly ObservedInstance[]): readonly ObservedInstance[] {
+  const steps = computeChangePlan(buildPodPlanStates(all));
+  return selectInstancesByName(findPlanStep(steps, "resize")?.members.map(({ name }) => name) ?? [], all);
+}
+
+type PendingResize = ObservedClusterState["resizes"][number];
+
+async function advance(context: ReconcileContext, instance: ObservedInstance): Promise<PendingResize> {
+  const { name } = instance;
+  const step = decidePodResizeStep(instance, context.now);
+  switch (step.do) {
+    case "nothing":
+      return { name, waitsFor: `pod ${resourceNames.pod(name)} to start` };
+    case "wait":
+      return { name, waitsFor: step.waitsFor };
+    case "begin":
+      await recordResize(context, instance);
+      return { name, waitsFor: "the resize to start" };
+    case "giveUp":
+      await recordResize(context, instance, { failed: step.why.slice(0, MAX_REASON_LENGTH) });
+      return { name, waitsFor: `a restart: ${step.why}` };
+    case "ask":
+      return { name, waitsFor: await requestResize(context, instance) };
+  }
+}
+
+/** Returns what the resize waits for next. Throws if the API server is unavailable or reports a conflict. */
+async function requestResize(context: ReconcileContext, instance: ObservedInstance): Promise<string> {
+  const { name, sizing } = instance;
+  const pod = { apiVersion: "v1", kind: "Pod", namespace: context.namespace, name: resourceNames.pod(name) };
+  try {
+    await context.kube.resize(pod, { name: "mysql", resources: sizing?.to ?? {} });
+  } catch (error) {
+    if (!(error instanceof KubeError) || isApiServerUnavailable(error) || error.status === 409) throw error;
+    const why = `Kubernetes rejected the in-place resize: ${error.reason}`;
+    await recordResize(context, instance, { failed: why.slice(0, MAX_REASON_LENGTH) });
+    return `a restart: ${why}`;
+  }
+  // The node's timeout starts now.
+  await recordResize(context, instance);
+  return "the node to resize the pod";
+}
+
+async function recordResize(
+  { kube, namespace, now }: ReconcileContext,
+  { name, pod, target, sizing }: ObservedInstance,
+  outcome: Pick<PodResizeRecord, "done" | "failed"> = {},
+): Promise<void> {
+  const known: PodResizeRecord = {
+    pod: pod?.uid ?? "",
+    made: sizing?.made ?? {},
+    revision: target?.revision ?? "",
+    since: formatRfc3339(now),
+    ...outcome,
+  };
+  const annotations = { [ANNOTATION.resize]: JSON.stringify(known) };
+  const set = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
+  await kube.patch(set, { metadata: { annotations } });
+}

@@ -1,0 +1,62 @@
+/**
+ * Decides scheduled stops and starts. The cluster runs while one of its `maintenance.hours` windows is open.
+ * The schedule acts only when a window opens or the last one closes. It starts only a cluster that it has
+ * stopped itself, because a user may have stopped a writer in order to promote another site. Pure.
+ */
+import { isAnyWindowOpen, findLastWindowEnd, type MaintenanceWindows } from "../../../api/plan/windows";
+
+/**
+ * `running`: within the operating hours. `resting`: outside them and stopped by the schedule. `manual`:
+ * outside them and under the user's control.
+ */
+export type OperatingHoursState = "running" | "resting" | "manual";
+
+export type OperatingHoursAction =
+  | { readonly do: "nothing" }
+  /** Only records the state. `why` is the event message if the stop was skipped. */
+  | { readonly do: "note"; readonly state: OperatingHoursState | undefined; readonly why?: string }
+  | { readonly do: "wait"; readonly waitsFor: string }
+  | { readonly do: "write"; readonly stopped: boolean; readonly state: OperatingHoursState };
+
+/** After this long, a blocked stop is skipped until the operating hours next end. */
+const MAX_STOP_DELAY_MS = 2 * 3_600_000;
+
+export interface OperatingHoursInput {
+  readonly hours: MaintenanceWindows | undefined;
+  /** The state that is recorded in the cluster's annotation. */
+  readonly noted: string | undefined;
+  readonly isStopped: boolean;
+  /** What a stop has to wait for, if anything. */
+  readonly busy: string | undefined;
+  readonly now: Date;
+}
+
+export function decideOperatingHoursAction({
+  hours,
+  noted,
+  isStopped,
+  busy,
+  now,
+}: OperatingHoursInput): OperatingHoursAction {
+  if (hours === undefined) return noted === undefined ? { do: "nothing" } : { do: "note", state: undefined };
+  const isStoppedBySchedule = isStopped && noted === "resting";
+  if (isAnyWindowOpen(hours, now)) {
+    if (isStoppedBySchedule) return { do: "write", stopped: false, state: "running" };
+    return noted === "running" ? { do: "nothing" } : { do: "note", state: "running" };
+  }
+  if (isStoppedBySchedule || noted === "manual") return { do: "nothing" };
+  // The hours are new, or a user has started or stopped the cluster.
+  if (noted !== "running" || isStopped) return { do: "note", state: "manual" };
+  return decideStop(hours, busy, now);
+}
+
+function decideStop(hours: MaintenanceWindows, busy: string | undefined, now: Date): OperatingHoursAction {
+  if (busy === undefined) return { do: "write", stopped: true, state: "resting" };
+  const closedMs = findLastWindowEnd(hours, now)?.getTime() ?? now.getTime();
+  if (now.getTime() - closedMs < MAX_STOP_DELAY_MS) return { do: "wait", waitsFor: busy };
+  return {
+    do: "note",
+    state: "manual",
+    why: `Skipped the scheduled stop after waiting two hours for ${busy}. The cluster keeps running until the next scheduled stop.`,
+  };
+}

@@ -1,0 +1,35 @@
+/** Stops and starts a cluster according to `spec.maintenance.hours`. */
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { toObjectRef } from "../../../lib/kube/objects";
+import { isStopRequested } from "../../core/cluster/cluster";
+import type { ReconcileContext } from "../../core/run/context";
+import { describeDisruptionWait } from "../../core/run/disruption";
+import type { ObservedClusterState } from "../../core/run/observed";
+import { findScheduledStopBlocker } from "./stopBlockers";
+import { decideOperatingHoursAction } from "./decide";
+
+/** Runs after the reconcilers whose work can delay a stop. */
+export async function reconcileScheduledStop(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, disruption, kube, now } = context;
+  const { metadata, spec } = cluster;
+  const step = decideOperatingHoursAction({
+    hours: spec.maintenance?.hours,
+    noted: metadata.annotations?.[ANNOTATION.hours],
+    isStopped: isStopRequested(cluster),
+    busy: describeDisruptionWait(disruption) ?? findScheduledStopBlocker(context),
+    now,
+  });
+  if (step.do === "nothing") return {};
+  if (step.do === "wait") return { hours: { waitsFor: step.waitsFor } };
+  // If the cluster is updated concurrently, this patch fails and the reconciliation is retried.
+  const { resourceVersion } = metadata;
+  const annotations = { [ANNOTATION.hours]: step.state ?? null };
+  const change = { metadata: { resourceVersion, annotations } };
+  await kube.patch(
+    toObjectRef(cluster),
+    step.do === "write" ? { ...change, spec: { stopped: step.stopped } } : change,
+  );
+  return step.do === "note" && step.why !== undefined ? { hours: { givenUp: step.why } } : {};
+}

@@ -1,0 +1,12 @@
+/** Stops clusters outside their operating hours. */
+import type { Reconciler } from "../../core/run/reconciler";
+import { reconcileScheduledStop } from "./reconcile";
+
+export const scheduledStopReconciler: Reconciler = {
+  name: "hours",
+  reconcile: reconcileScheduledStop,
+  events: ({ observed }) => {
+    const why = observed.hours?.givenUp;
+    return why === undefined ? [] : [{ reason: "Missed", message: why }];
+  },
+};

@@ -1,0 +1,43 @@
+/** A scheduled stop is unattended, so it waits for any work that it would interrupt. Pure. */
+import type { ReconcileContext } from "../../core/run/context";
+import { describeScalingWait } from "../../core/run/status/scaling";
+
+/** The lag that is tolerated beyond two archive intervals, because a store can be briefly slow. */
+const ARCHIVE_LAG_TOLERANCE_MS = 60_000;
+
+/** Binary logs that are not archived would exist only on the volumes until the cluster starts again. */
+function findArchiveBlocker({
+  observed: { archive },
+  now,
+}: Pick<ReconcileContext, "observed" | "now">): string | undefined {
+  if (!archive) return undefined;
+  const { state, sinceMs, intervalMs } = archive;
+  const reached = state?.to ?? state?.at;
+  const behindMs = now.getTime() - (reached === undefined ? sinceMs : Date.parse(reached));
+  if (behindMs <= 2 * intervalMs + ARCHIVE_LAG_TOLERANCE_MS) return undefined;
+  return `binary log archiving to catch up (${Math.round(behindMs / 60_000)} min behind)`;
+}
+
+/** Returns what the stop is waiting for, or undefined if the cluster may be stopped. */
+export function findScheduledStopBlocker(
+  context: Pick<ReconcileContext, "members" | "observed" | "now">,
+): string | undefined {
+  const { members, observed } = context;
+  const { backups, exchange, operation, filling = {}, restoring } = observed;
+  if (backups?.active !== undefined) return `MySQLBackup ${backups.active} to finish`;
+  if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
+  if (restoring) return "the initial data to be restored";
+  if (operation) return `MySQLOperation ${operation.name} to finish`;
+  const [filled] = Object.keys(filling);
+  if (filled !== undefined) return `the volume of ${filled} to be restored`;
+  if (!members.leader) return "a primary";
+  const change = describeScalingWait(context);
+  if (change !== undefined) return change;
+  const behind = findArchiveBlocker(context);
+  if (behind !== undefined) return behind;
+  const unready = members.all.flatMap((one) => {
+    const why = members.findHealthProblem(one);
+    return why === undefined ? [] : [`${one.name} to become ready (${why})`];
+  });
+  return unready.length === 0 ? undefined : unready.join(" and ");
+}

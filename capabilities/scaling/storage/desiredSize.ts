@@ -1,0 +1,117 @@
+/**
+ * Computes a volume's desired size and whether to request it now. A size set by a user or by autoGrow counts
+ * as much as the spec's, so no volume is made smaller here. Only a request that the storage has rejected can
+ * be lowered, down to the current capacity. Pure.
+ */
+import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
+import type { DefaultedMySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { isVolumeOnSharedDisk, getUsedDiskBytes, type ObservedVolume } from "./volume";
+
+const MI = 1024 ** 2;
+const GI = 1024 ** 3;
+
+/** The parts of spec.storage that determine a volume's size. */
+export interface VolumeSizePolicy {
+  readonly sizeBytes: number;
+  /** Absent if autoGrow is disabled. */
+  readonly autoGrow?: { readonly at: number; readonly by: string; readonly maxBytes: number };
+}
+
+export function parseVolumeSizePolicy({
+  size,
+  autoGrow,
+}: DefaultedMySQLClusterSpec["storage"]): VolumeSizePolicy {
+  const sizeBytes = parseQuantity(size);
+  if (autoGrow === undefined || autoGrow.enabled === false) return { sizeBytes };
+  const { at = "80%", by = "20%", max } = autoGrow;
+  return { sizeBytes, autoGrow: { at: Number.parseInt(at, 10) / 100, by, maxBytes: parseQuantity(max) } };
+}
+
+export interface VolumeSizePlan {
+  readonly volume: ObservedVolume;
+  readonly wantedBytes: number;
+  /** The volume is full or nearly full, so it takes priority. */
+  readonly isUrgent: boolean;
+  /** The claim should request `wantedBytes` now. */
+  readonly isDue: boolean;
+  /** What the volume is waiting for. Absent if it has its desired size. */
+  readonly waitsFor?: string;
+  /** The wait needs user action. */
+  readonly isStuck?: true;
+  /** The volume will be replaced by one of this StorageClass. */
+  readonly movesTo?: string;
+  /** The volume will be replaced by a smaller one. */
+  readonly shrinks?: true;
+  /** The volume needs more space but has reached autoGrow.max. */
+  readonly isAtMax?: true;
+}
+
+/** `dataBytes` is the space needed by a clone that the volume has yet to receive. */
+export function planVolumeSize(
+  volume: ObservedVolume,
+  rule: VolumeSizePolicy,
+  dataBytes = 0,
+): VolumeSizePlan {
+  const { askedBytes, hasBytes, refused } = volume;
+  const isGrowing = refused === undefined && askedBytes > hasBytes;
+  // Expansions run one at a time, because the free space is unknown until one finishes.
+  const neededBytes = isGrowing ? undefined : computeAutoGrowSize(volume, rule.autoGrow, dataBytes);
+  const bounded = neededBytes === undefined ? 0 : Math.min(neededBytes, rule.autoGrow?.maxBytes ?? 0);
+  const asked = Math.max(rule.sizeBytes, bounded, hasBytes);
+  const wantedBytes = refused === undefined ? Math.max(asked, askedBytes) : asked;
+  const plan = {
+    volume,
+    wantedBytes,
+    isUrgent: bounded > hasBytes,
+    ...(neededBytes !== undefined && bounded <= hasBytes && { isAtMax: true as const }),
+  };
+  if (isGrowing) return { ...plan, isDue: false, ...describeExpansionWait(volume) };
+  if (wantedBytes === hasBytes) return { ...plan, isDue: false };
+  // The same size would be rejected again.
+  if (wantedBytes === askedBytes)
+    return { ...plan, isDue: false, isStuck: true, waitsFor: describeRejection(volume) };
+  return { ...plan, isDue: true };
+}
+
+const describeRejection = ({ askedBytes, refused = "" }: ObservedVolume): string =>
+  `a size that the storage driver accepts. It rejected ${formatQuantity(askedBytes)}: ${refused}`;
+
+/** Returns what a requested expansion is waiting for. */
+function describeExpansionWait({
+  failed,
+  waitsForNode,
+}: ObservedVolume): Pick<VolumeSizePlan, "waitsFor" | "isStuck"> {
+  if (failed !== undefined)
+    return { waitsFor: `the storage driver to retry the expansion: ${failed}`, isStuck: true };
+  return {
+    waitsFor: waitsForNode ? "the node to expand the file system" : "the storage driver to expand the volume",
+  };
+}
+
+/**
+ * Returns the size that restores enough free space, or undefined if there is enough or the usage is unknown.
+ */
+function computeAutoGrowSize(
+  volume: ObservedVolume,
+  auto: VolumeSizePolicy["autoGrow"],
+  dataBytes: number,
+): number | undefined {
+  const { disk, hasBytes, grownFromBytes = 0 } = volume;
+  // A measurement from before the last expansion would trigger another one.
+  if (!auto || !disk || isVolumeOnSharedDisk(volume) || disk.totalBytes <= grownFromBytes) return undefined;
+  const used = Math.max(getUsedDiskBytes(disk), dataBytes);
+  if (used < auto.at * disk.totalBytes) return undefined;
+  // One step must be enough however full the volume is, because some providers allow only one expansion every
+  // few hours.
+  const enough = (used / auto.at / disk.totalBytes) * hasBytes;
+  return roundUpSize(Math.max(hasBytes + computeIncrement(auto.by, hasBytes), enough));
+}
+
+const computeIncrement = (by: string, hasBytes: number): number =>
+  by.endsWith("%") ? (hasBytes * Number.parseInt(by, 10)) / 100 : parseQuantity(by);
+
+/** Rounds up to a size that is readable and that most providers can allocate. */
+function roundUpSize(bytes: number): number {
+  const unit = bytes >= 10 * GI ? GI : MI;
+  return Math.ceil(bytes / unit) * unit;
+}

@@ -1,0 +1,105 @@
+/**
+ * Checks StorageClasses and ResourceQuotas before volumes are expanded, so that an impossible expansion is
+ * not started and a cluster-wide one does not stop halfway. Pure.
+ */
+import { canonicaliseQuantity, formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
+import type { KubeObject } from "../../../lib/kube/objects";
+import type { VolumeSizePlan } from "./desiredSize";
+
+export interface StorageClass extends KubeObject {
+  readonly allowVolumeExpansion?: boolean;
+}
+
+export interface ResourceQuota extends KubeObject {
+  readonly spec?: { readonly scopes?: readonly string[]; readonly scopeSelector?: object };
+  readonly status?: {
+    readonly hard?: Readonly<Record<string, string>>;
+    readonly used?: Readonly<Record<string, string>>;
+  };
+}
+
+/** A list that could not be read is empty and blocks nothing. The API server enforces the limits anyway. */
+export interface VolumeExpansionLimits {
+  readonly classes: readonly StorageClass[];
+  readonly quotas: readonly ResourceQuota[];
+}
+
+/** Marks the plans that a limit blocks, and returns all plans with the due ones in execution order. */
+export function applyVolumeExpansionLimits(
+  plans: readonly VolumeSizePlan[],
+  { classes, quotas }: VolumeExpansionLimits,
+): readonly VolumeSizePlan[] {
+  const possible = plans.map((plan) => (plan.isDue ? checkStorageClass(plan, classes) : plan));
+  const due = possible.filter(({ isDue }) => isDue);
+  const left = quotas.flatMap(listAllowances);
+  const urgent = due
+    .filter(({ isUrgent }) => isUrgent)
+    .sort((a, b) => getFreeFraction(a) - getFreeFraction(b));
+  const first = urgent.map((plan) => reserveQuota([plan], left)).flat();
+  const others = reserveQuota(
+    due.filter(({ isUrgent }) => !isUrgent),
+    left,
+  );
+  return [...first, ...others, ...possible.filter(({ isDue }) => !isDue)];
+}
+
+const getFreeFraction = ({ volume: { disk } }: VolumeSizePlan): number =>
+  disk ? disk.freeBytes / disk.totalBytes : 1;
+
+const markBlocked = (plan: VolumeSizePlan, waitsFor: string): VolumeSizePlan => ({
+  ...plan,
+  isDue: false,
+  isStuck: true,
+  waitsFor,
+});
+
+function checkStorageClass(plan: VolumeSizePlan, classes: readonly StorageClass[]): VolumeSizePlan {
+  const { storageClass } = plan.volume;
+  const found = classes.find(({ metadata }) => metadata.name === storageClass);
+  if (found === undefined || found.allowVolumeExpansion === true) return plan;
+  return markBlocked(plan, `StorageClass ${found.metadata.name} to allow expansion (allowVolumeExpansion)`);
+}
+
+/** The storage that remains under one quota limit. */
+interface QuotaAllowance {
+  readonly quota: string;
+  /** Absent if the limit applies to all classes. */
+  readonly storageClass?: string;
+  leftBytes: number;
+}
+
+const TOTAL_QUOTA_KEY = "requests.storage";
+const CLASS_QUOTA_SUFFIX = `.storageclass.storage.k8s.io/${TOTAL_QUOTA_KEY}`;
+
+/** Ignores scoped quotas, because only the API server knows which objects they cover. */
+function listAllowances({ metadata, spec, status }: ResourceQuota): QuotaAllowance[] {
+  if (spec?.scopeSelector !== undefined || (spec?.scopes ?? []).length > 0) return [];
+  return Object.entries(status?.hard ?? {}).flatMap(([name, hard]) => {
+    if (name !== TOTAL_QUOTA_KEY && !name.endsWith(CLASS_QUOTA_SUFFIX)) return [];
+    const leftBytes = parseQuantity(hard) - parseQuantity(status?.used?.[name] ?? "0");
+    const storageClass =
+      name === TOTAL_QUOTA_KEY ? {} : { storageClass: name.slice(0, -CLASS_QUOTA_SUFFIX.length) };
+    return [{ quota: metadata.name, ...storageClass, leftBytes }];
+  });
+}
+
+/** Reserves quota for all of the plans or for none, because a partly applied spec change is of no use. */
+function reserveQuota(
+  plans: readonly VolumeSizePlan[],
+  bounds: readonly QuotaAllowance[],
+): readonly VolumeSizePlan[] {
+  const needs = bounds.map((bound) => {
+    const own = plans.filter(({ volume }) => [undefined, volume.storageClass].includes(bound.storageClass));
+    const bytes = own.reduce((sum, { volume, wantedBytes }) => sum + wantedBytes - volume.askedBytes, 0);
+    return { bound, bytes };
+  });
+  const short = needs.find(({ bound, bytes }) => bytes > Math.max(0, bound.leftBytes));
+  if (short === undefined) {
+    needs.forEach(({ bound, bytes }) => (bound.leftBytes -= bytes));
+    return plans;
+  }
+  const { bound, bytes } = short;
+  const left = formatQuantity(Math.max(0, bound.leftBytes));
+  const why = `ResourceQuota ${bound.quota} to be raised (${left} available, ${canonicaliseQuantity(bytes)} needed)`;
+  return plans.map((plan) => markBlocked(plan, why));
+}

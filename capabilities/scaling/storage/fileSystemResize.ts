@@ -1,0 +1,46 @@
+/**
+ * The kubelet expands a file system when it next syncs the pod: when the pod changes, and otherwise every 60
+ * to 90 s. A full disk would block writes for that long, so the pod is annotated once for each new size to
+ * trigger a sync.
+ */
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { canonicaliseQuantity } from "../../../api/kinds/quantity";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import type { Pod } from "../../../lib/kube/objects";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedVolume } from "./volume";
+
+/** Returns the annotation for each instance that has a pending file system resize. Pure. */
+export function buildVolumeResizeAnnotations(
+  volumes: readonly ObservedVolume[],
+): ReadonlyMap<string, string> {
+  const waiting = volumes.filter(({ waitsForNode }) => waitsForNode);
+  const notes = new Map<string, string>();
+  for (const { instance, name, askedBytes } of waiting) {
+    const before = notes.get(instance);
+    const note = `${name}=${canonicaliseQuantity(askedBytes)}`;
+    notes.set(instance, before === undefined ? note : `${before},${note}`);
+  }
+  return notes;
+}
+
+/** Failures are only logged, because the kubelet's periodic sync completes the expansion anyway. */
+export async function triggerFileSystemResizes(
+  { kube, namespace, log }: Pick<ReconcileContext, "kube" | "namespace" | "log">,
+  volumes: readonly ObservedVolume[],
+): Promise<void> {
+  const calls = [...buildVolumeResizeAnnotations(volumes)].map(async ([instance, note]) => {
+    const ref = { apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(instance) };
+    const pod = await kube.get<Pod>(ref);
+    if (pod === undefined || pod.metadata.annotations?.[ANNOTATION.grows] === note) return;
+    await kube.patch(ref, { metadata: { annotations: { [ANNOTATION.grows]: note } } });
+  });
+  const ended = await Promise.allSettled(calls);
+  for (const one of ended)
+    if (one.status === "rejected")
+      log?.info(
+        { error: getErrorMessage(one.reason) },
+        "failed to annotate the pod; the file system will be expanded at the kubelet's next sync",
+      );
+}

@@ -1,0 +1,155 @@
+/** Builds the StorageHealthy condition, with a remedy for volumes that are low on space. Pure. */
+import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
+import {
+  falseCondition,
+  trueCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+import { resolveClusterForMember } from "../../core/cluster/cluster";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import type { VolumeState } from "../../core/run/observed";
+import { isVolumeExpansionStuck, needsVolumeReplacement, describePendingVolumeChange } from "./status";
+
+/** The usage percentages at which the warning starts and ends. They differ to avoid flapping. */
+const FILLING_PERCENT = { from: 80, until: 77 } as const;
+/** mysqld needs the remaining space for sorting and logs, so the next large transaction would stall it. */
+const FULL_PERCENT = { from: 97, until: 95 } as const;
+
+interface VolumeUsage {
+  readonly name: string;
+  readonly node?: string;
+  /** A whole number, so that the status does not change with every commit. */
+  readonly percent: number;
+  readonly totalBytes: number;
+  /** The size of the instance's own files, if its agent reports it. */
+  readonly ownBytes?: number;
+  /** The size of the pre-restore data that is kept until a restore is concluded. */
+  readonly formerBytes?: number;
+  /** The claim's capacity, or the size in the spec if the claim was not read. */
+  readonly claimBytes: number;
+  readonly state?: VolumeState;
+  /** Set if the data is in an emptyDir, in memory or on the node's disk. */
+  readonly inPod?: "memory" | "disk";
+}
+
+/**
+ * Storage is healthy if every data volume has free space or is about to get it. A primary with a full disk is
+ * replaced after its commits have hung for 10 s (docs/failover.md).
+ */
+export function buildStorageHealthyCondition(facts: ClusterStatusContext): ConditionFinding {
+  const { cluster, observed } = facts;
+  const before = cluster.status?.conditions?.find(({ type }) => type === "StorageHealthy")?.reason;
+  const wasFilling = ["Filling", "Full", "GrowFailed"].some((reason) => reason === before);
+  const from = ({ from, until }: typeof FILLING_PERCENT | typeof FULL_PERCENT, isOn: boolean): number =>
+    isOn ? until : from;
+  const [filling, full] = [from(FILLING_PERCENT, wasFilling), from(FULL_PERCENT, before === "Full")];
+  const tight = (observed.instances ?? [])
+    .flatMap((instance) => getVolumeUsage(instance, facts) ?? [])
+    .filter(({ percent, state }) => percent >= (isGrowing(state, facts) ? full : filling))
+    .sort((a, b) => b.percent - a.percent);
+  const failed = (observed.volumes ?? []).filter((state) => isVolumeExpansionStuck(state, facts));
+  const [worst] = tight;
+  if (worst === undefined && failed.length === 0)
+    return trueCondition("StorageHealthy", "All volumes have enough free space.");
+  const others = tight.filter(isOnSharedDisk);
+  const own = tight.filter((volume) => !others.includes(volume));
+  const growth = failed.length > 0 ? failed : (observed.volumes ?? []).filter((one) => isGrowing(one, facts));
+  const texts = [
+    ...describeDedicatedVolumes(own, facts),
+    ...others.map(describeSharedDisk),
+    ...growth.map(describePendingVolumeChange),
+  ];
+  const reason = failed.length > 0 ? "GrowFailed" : (worst?.percent ?? 0) >= full ? "Full" : "Filling";
+  return falseCondition("StorageHealthy", reason, texts.join(" "));
+}
+
+/** Returns whether the volume is being expanded and needs no user action. */
+const isGrowing = (state: VolumeState | undefined, facts: ClusterStatusContext): boolean =>
+  state?.waitsFor !== undefined && !needsVolumeReplacement(state) && !isVolumeExpansionStuck(state, facts);
+
+function getVolumeUsage(
+  { name, group, pod, member }: ObservedInstance,
+  { cluster, observed }: ClusterStatusContext,
+): VolumeUsage | undefined {
+  const { freeBytes, totalBytes, ownBytes, formerBytes } = member?.disk ?? {};
+  if (freeBytes === undefined || totalBytes === undefined) return undefined;
+  const state = observed.volumes?.find((one) => one.instance === name && one.extra === undefined);
+  return {
+    name,
+    ...(pod?.node !== undefined && { node: pod.node }),
+    percent: totalBytes === 0 ? 0 : Math.floor(100 * (1 - freeBytes / totalBytes)),
+    totalBytes,
+    ...(ownBytes !== undefined && { ownBytes }),
+    ...(formerBytes !== undefined && { formerBytes }),
+    claimBytes:
+      state?.hasBytes ?? parseQuantity(resolveClusterForMember(cluster, { name, group }).spec.storage.size),
+    ...(state && { state }),
+    ...getEmptyDirMedium(cluster),
+  };
+}
+
+function getEmptyDirMedium({
+  spec: { storage },
+}: ClusterStatusContext["cluster"]): Pick<VolumeUsage, "inPod"> {
+  if (storage.emptyDir === undefined) return {};
+  return { inPod: storage.emptyDir.medium === "Memory" ? "memory" : "disk" };
+}
+
+/**
+ * A volume that is a directory on the node's disk (local-path, hostPath) has no size of its own: its file
+ * system is larger than the claim, and other data can fill it. A claim that was not read may instead have
+ * been expanded manually, so without the data size only a much larger file system counts as shared.
+ */
+function isOnSharedDisk({ percent, totalBytes, ownBytes, claimBytes, state, inPod }: VolumeUsage): boolean {
+  if (inPod !== undefined) return inPod === "disk";
+  if (state !== undefined) return state.isFolder === true;
+  if (totalBytes < 1.2 * claimBytes) return false;
+  return ownBytes === undefined ? totalBytes > 4 * claimBytes : ownBytes < (totalBytes * percent) / 200;
+}
+
+function describeDedicatedVolumes(
+  volumes: readonly VolumeUsage[],
+  { cluster }: ClusterStatusContext,
+): string[] {
+  if (volumes.length === 0) return [];
+  const which = volumes.map(({ name, percent }) => `${name} is ${percent}% full`).join(", ");
+  const former = volumes.flatMap(describePreRestoreData).join("");
+  const atMax = volumes.filter(({ state }) => state?.isAtMax).map(({ name }) => name);
+  const { max = "" } = cluster.spec.storage.autoGrow ?? {};
+  const limit =
+    atMax.length === 0
+      ? ""
+      : ` ${atMax.join(", ")} reached spec.storage.autoGrow.max (${max}). Raise that limit.`;
+  const areAllChanging = volumes.every(({ state }) => state?.waitsFor !== undefined);
+  const larger = volumes.some(({ inPod }) => inPod !== undefined)
+    ? "or create a cluster with a larger spec.storage.emptyDir.sizeLimit"
+    : "or raise spec.storage.size";
+  const advice = ` Delete data, lower binlog_expire_logs_seconds, ${larger}.`;
+  return [`Disk space is low: ${which}.${former}${limit}${areAllChanging || limit !== "" ? "" : advice}`];
+}
+
+const describePreRestoreData = ({ name, formerBytes }: VolumeUsage): string[] =>
+  formerBytes === undefined
+    ? []
+    : [
+        ` ${name} holds ${formatQuantity(formerBytes)} of pre-restore data. Set spec.conclude on the MySQLRestore to free space.`,
+      ];
+
+function describeSharedDisk({
+  name,
+  node,
+  percent,
+  totalBytes,
+  ownBytes,
+  claimBytes,
+  inPod,
+}: VolumeUsage): string {
+  const disk = `a shared ${formatQuantity(totalBytes)} disk that is ${percent}% full`;
+  const usage = ownBytes === undefined ? undefined : ` (${name} uses ${formatQuantity(ownBytes)})`;
+  const remedy = `Free up space on ${node === undefined ? "that disk" : `node ${node}`}`;
+  if (inPod !== undefined)
+    return `The data of ${name} is in an emptyDir on ${disk}${usage ?? ""}. ${remedy}: if the disk fills up, Kubernetes evicts the pod and its data is lost.`;
+  const detail = usage ?? ` (the claim requests ${formatQuantity(claimBytes)})`;
+  return `The volume of ${name} is a directory on ${disk}${detail}. ${remedy}. Expanding the claim will not help.`;
+}

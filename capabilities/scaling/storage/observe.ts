@@ -1,0 +1,160 @@
+/** Reads a cluster's claims and disk usage, and plans the size of each volume. */
+import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { listDeclaredMembers, type DeclaredMember } from "../../../api/kinds/members";
+import { resourceNames } from "../../../api/kinds/names";
+import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { hasWaiver as isWaived } from "../../../api/kinds/waivers";
+import { parseQuantity } from "../../../api/kinds/quantity";
+import { listExtraVolumes } from "../../../api/plan/extraVolumes";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { getAgentAddress } from "../../../lib/agentClient/client";
+import type { Pod, StatefulSet } from "../../../lib/kube/objects";
+import { resolveClusterForGroup, type DefaultedCluster } from "../../core/cluster/cluster";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import { getTargetStorageClass, getChangedStorageClass } from "./move";
+import { planVolumeShrink, type VolumeShrinkPlan } from "./shrink";
+import {
+  parseSizeAnnotation,
+  getUsedDiskBytes,
+  parseVolumeClaim,
+  type VolumeClaim,
+  type ObservedVolume,
+} from "./volume";
+import { parseVolumeSizePolicy, planVolumeSize, type VolumeSizePlan } from "./desiredSize";
+
+export const PVC_TYPE = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
+
+type MemberStatuses = ReadonlyMap<string, MemberStatus>;
+
+function indexMemberStatuses(instances: NonNullable<ObservedClusterState["instances"]>): MemberStatuses {
+  return new Map(instances.flatMap(({ name, member }) => (member ? [[name, member] as const] : [])));
+}
+
+/** Queries the agents directly when the members reconciler has not run. Unresponsive members are omitted. */
+async function queryMembers(context: ReconcileContext): Promise<MemberStatuses> {
+  const { kube, agents, namespace, name, observed, cluster } = context;
+  const { credentials } = observed;
+  if (!credentials) return new Map();
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
+  const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
+  const queryMember = async (member: DeclaredMember): Promise<[string, MemberStatus][]> => {
+    const pod = pods.find(({ metadata }) => metadata.name === resourceNames.pod(member.name));
+    const ip = pod?.status?.podIP;
+    const address = getAgentAddress(context, { name: member.name, ...(ip !== undefined && { pod: { ip } }) });
+    const status = address && (await agents.status(address, credentials).catch(() => undefined));
+    return status ? [[member.name, status]] : [];
+  };
+  return new Map((await Promise.all(listDeclaredMembers(cluster).map(queryMember))).flat());
+}
+
+interface VolumeObservation {
+  readonly wishes: readonly VolumeSizePlan[];
+  /** The instances whose claim is being deleted so that it can be replaced. */
+  readonly exchanged: readonly string[];
+}
+
+export async function observeVolumes(context: ReconcileContext): Promise<VolumeObservation> {
+  if (usesEphemeralStorage(context.cluster.spec)) return { wishes: [], exchanged: [] };
+  const { instances } = context.observed;
+  const statuses = instances === undefined ? await queryMembers(context) : indexMemberStatuses(instances);
+  const { kube, namespace, name, cluster } = context;
+  const claims = await kube.list<VolumeClaim>({ ...PVC_TYPE, namespace, labels: { [LABEL.cluster]: name } });
+  const dataBytes = estimateCloneBytes(statuses.get(context.members.leader?.name ?? ""));
+  const isAllowed = isWaived(cluster, "shrink");
+  const observations = listDeclaredMembers(cluster).map(
+    async ({ name: instance, group, kind, ordinal }): Promise<VolumeObservation> => {
+      const ofInstance = resourceNames.dataVolume(instance);
+      // A restored claim may lack the label.
+      const listed = claims.find(({ metadata }) => metadata.name === ofInstance);
+      const claim = listed ?? (await kube.get<VolumeClaim>({ ...PVC_TYPE, namespace, name: ofInstance }));
+      const member = statuses.get(instance);
+      const volume =
+        claim && parseVolumeClaim(claim, { instance, group, ...(member?.disk && { disk: member.disk }) });
+      const own = resolveClusterForGroup(cluster, group, ordinal);
+      if (volume === undefined)
+        return { wishes: [], exchanged: isBeingReplaced(claim, own) ? [instance] : [] };
+      const movesTo = kind === "witness" ? undefined : getTargetStorageClass(own, volume);
+      const isCopying = kind !== "witness" && member?.ready === false;
+      // A volume that will be replaced is not expanded to the spec's size, because its replacement will have
+      // that size.
+      const willBeReplaced = movesTo !== undefined || (await isClassChangePending(context, own, volume));
+      const rule = { ...parseVolumeSizePolicy(own.spec.storage), ...(willBeReplaced && { sizeBytes: 0 }) };
+      const plan = planVolumeSize(volume, rule, isCopying ? dataBytes : 0);
+      const shrink =
+        kind === "witness" ? undefined : planVolumeShrink(volume, { ...rule, isAllowed, dataBytes });
+      return { wishes: [addReplacement(plan, movesTo, shrink)], exchanged: [] };
+    },
+  );
+  const all = await Promise.all(observations);
+  return {
+    wishes: [...all.flatMap(({ wishes }) => wishes), ...planExtraVolumes(cluster, claims)],
+    exchanged: all.flatMap(({ exchanged }) => exchanged),
+  };
+}
+
+/**
+ * A due or running expansion takes precedence over shrinking, because the free space is unknown until it
+ * finishes.
+ */
+function addReplacement(
+  found: VolumeSizePlan,
+  movesTo: string | undefined,
+  shrink: VolumeShrinkPlan | undefined,
+): VolumeSizePlan {
+  const plan = { ...found, ...(movesTo !== undefined && { movesTo }) };
+  if (shrink === undefined || plan.isDue || plan.waitsFor !== undefined) return plan;
+  const { toBytes, waitsFor } = shrink;
+  return waitsFor === undefined
+    ? { ...plan, wantedBytes: toBytes, shrinks: true }
+    : { ...plan, isStuck: true, shrinks: true, waitsFor };
+}
+
+/** The usage of extra volumes is not measured, so only the spec expands them. Pure. */
+function planExtraVolumes(
+  cluster: DefaultedCluster,
+  claims: readonly VolumeClaim[],
+): readonly VolumeSizePlan[] {
+  const members = listDeclaredMembers(cluster).filter(({ kind }) => kind !== "witness");
+  return members.flatMap(({ name: instance, group, ordinal }) =>
+    listExtraVolumes(resolveClusterForGroup(cluster, group, ordinal).spec.storage).flatMap(
+      ({ name: extra, size }) => {
+        const claim = claims.find(
+          ({ metadata }) => metadata.name === resourceNames.extraVolume(instance, extra),
+        );
+        const volume = claim && parseVolumeClaim(claim, { instance, group, extra });
+        return volume ? [planVolumeSize(volume, { sizeBytes: parseQuantity(size) })] : [];
+      },
+    ),
+  );
+}
+
+/** Returns whether the StatefulSet still has to be recreated for a newly requested StorageClass. */
+async function isClassChangePending(
+  { kube, namespace }: ReconcileContext,
+  own: DefaultedCluster,
+  volume: ObservedVolume,
+): Promise<boolean> {
+  const { storageClass } = own.spec.storage;
+  if (storageClass === undefined || storageClass === volume.storageClass) return false;
+  const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name: volume.instance };
+  const set = await kube.get<StatefulSet>(ref);
+  return set !== undefined && getChangedStorageClass(set, own) !== undefined;
+}
+
+function isBeingReplaced(claim: VolumeClaim | undefined, { spec }: DefaultedCluster): boolean {
+  const { deletionTimestamp, annotations } = claim?.metadata ?? {};
+  const asked = parseSizeAnnotation(annotations?.[ANNOTATION.specSize]) ?? 0;
+  const isOther = annotations?.[ANNOTATION.movesTo] !== undefined || asked > parseQuantity(spec.storage.size);
+  return deletionTimestamp !== undefined && isOther;
+}
+
+/**
+ * Returns the space that a clone needs: the primary's data without any pre-restore data. Undefined if
+ * unknown.
+ */
+function estimateCloneBytes({ disk }: Partial<MemberStatus> = {}): number | undefined {
+  return disk?.ownBytes === undefined
+    ? undefined
+    : Math.min(getUsedDiskBytes(disk), disk.ownBytes) - (disk.formerBytes ?? 0);
+}

@@ -1,0 +1,142 @@
+/**
+ * Checks every volume and requests the expansions that are due. It does not wait for a rollout, an unhealthy
+ * member, a failing reconciler or a paused cluster, because a full disk on the primary is an outage.
+ */
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { WITNESS_GROUP } from "../../../api/kinds/members";
+import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity";
+import { hasWaiver as isWaived } from "../../../api/kinds/waivers";
+import { findPersistentApiRejection } from "../../../lib/kube/errors";
+import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState, VolumeState } from "../../core/run/observed";
+import { PartialReconcileError } from "../../core/run/runReconcilers";
+import { PVC_TYPE, observeVolumes } from "./observe";
+import { replaceNextVolume } from "./move";
+import { triggerFileSystemResizes } from "./fileSystemResize";
+import {
+  applyVolumeExpansionLimits,
+  type ResourceQuota,
+  type StorageClass,
+  type VolumeExpansionLimits,
+} from "./expansionLimits";
+import { updateVolumeClaimTemplates } from "./template";
+import { getSpecSizeToRecord } from "./shrink";
+import { isVolumeOnSharedDisk, type VolumeClaim, type ObservedVolume } from "./volume";
+import { parseVolumeSizePolicy, type VolumeSizePlan } from "./desiredSize";
+
+export async function reconcileStorage(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  // If the cluster is paused or invalid, or its pods were not observed, only nearly full volumes are
+  // expanded.
+  const isHeld = context.observed.instances === undefined;
+  const { wishes: all, exchanged } = await observeVolumes(context);
+  const plans = all.map((plan) => (isHeld && !plan.isUrgent ? { ...plan, isDue: false } : plan));
+  await triggerFileSystemResizes(
+    context,
+    plans.map(({ volume }) => volume),
+  );
+  const isDue = plans.some((plan) => plan.isDue);
+  const ordered = isDue ? applyVolumeExpansionLimits(plans, await readExpansionLimits(context)) : plans;
+  const failed: unknown[] = [];
+  const volumes: VolumeState[] = [];
+  for (const plan of ordered) {
+    const outcome = plan.isDue
+      ? await requestExpansion(context, plan).catch((error: unknown) => classifyError(error))
+      : {};
+    if (outcome.error !== undefined) failed.push(outcome.error);
+    volumes.push(toVolumeState({ ...plan, ...outcome.found }));
+  }
+  const growsWhileHeld = isHeld && hasAutoGrow(context.cluster);
+  const found = { volumes: volumes.sort((a, b) => (a.name < b.name ? -1 : 1)), exchanged, growsWhileHeld };
+  if (failed.length > 0)
+    throw new PartialReconcileError(found, new AggregateError(failed, "failed to expand volumes"));
+  if (isHeld || isStopRequested(context.cluster)) return found;
+  await recordSpecSizes(
+    context,
+    plans.map(({ volume }) => volume),
+  );
+  await updateVolumeClaimTemplates(context, found.volumes);
+  return { ...found, volumes: await replaceNextVolume(context, found.volumes) };
+}
+
+/** Records the spec's size on each claim. A volume shrinks only if the spec previously requested more. */
+async function recordSpecSizes(
+  { kube, namespace, cluster }: ReconcileContext,
+  volumes: readonly ObservedVolume[],
+): Promise<void> {
+  const isAllowed = isWaived(cluster, "shrink");
+  const notes = volumes.map(async (volume) => {
+    const { size } = resolveClusterForMember(cluster, { name: volume.instance, group: volume.group }).spec
+      .storage;
+    const bytes = getSpecSizeToRecord(volume, { sizeBytes: parseQuantity(size), isAllowed });
+    if (volume.extra !== undefined || volume.group === WITNESS_GROUP || bytes === undefined) return;
+    const annotations = { [ANNOTATION.specSize]: canonicaliseQuantity(bytes) };
+    await kube.patch({ ...PVC_TYPE, namespace, name: volume.name }, { metadata: { annotations } });
+  });
+  await Promise.all(notes);
+}
+
+const hasAutoGrow = ({ spec }: DefaultedCluster): boolean =>
+  parseVolumeSizePolicy(spec.storage).autoGrow !== undefined;
+
+/** A list that the controller may not read blocks nothing. */
+async function readExpansionLimits({ kube, namespace }: ReconcileContext): Promise<VolumeExpansionLimits> {
+  const [classes, quotas] = await Promise.all([
+    kube.list<StorageClass>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" }).catch(() => []),
+    kube.list<ResourceQuota>({ apiVersion: "v1", kind: "ResourceQuota", namespace }).catch(() => []),
+  ]);
+  return { classes, quotas };
+}
+
+interface ExpansionOutcome {
+  readonly found?: Pick<VolumeSizePlan, "waitsFor" | "isStuck">;
+  readonly error?: unknown;
+}
+
+async function requestExpansion(
+  { kube, namespace, log }: ReconcileContext,
+  { volume, wantedBytes }: VolumeSizePlan,
+): Promise<ExpansionOutcome> {
+  const ref = { ...PVC_TYPE, namespace, name: volume.name };
+  const { totalBytes } = volume.disk ?? {};
+  const annotations = totalBytes === undefined ? undefined : { [ANNOTATION.grownFrom]: String(totalBytes) };
+  const storage = canonicaliseQuantity(wantedBytes);
+  await kube.patch<VolumeClaim>(ref, {
+    // The resourceVersion protects a concurrent manual expansion, which may request more.
+    metadata: { resourceVersion: volume.resourceVersion, ...(annotations && { annotations }) },
+    spec: { resources: { requests: { storage } } },
+  });
+  log?.info({ volume: `${namespace}/${volume.name}`, size: storage }, "requested volume expansion");
+  return { found: { waitsFor: "the storage driver to expand the volume" } };
+}
+
+/** A permanent rejection is reported in the status. Other errors are retried soon. */
+function classifyError(error: unknown): ExpansionOutcome {
+  const lasting = findPersistentApiRejection([error]);
+  if (!lasting) return { error, found: { waitsFor: "the API server" } };
+  return {
+    found: {
+      waitsFor: `an administrator to resolve this error: ${lasting.message.replace(/\.$/, "")}`,
+      isStuck: true,
+    },
+  };
+}
+
+function toVolumeState(plan: VolumeSizePlan): VolumeState {
+  const { volume, wantedBytes, waitsFor, isStuck, isAtMax, movesTo, shrinks } = plan;
+  const { name, instance, hasBytes, storageClass, extra } = volume;
+  return {
+    name,
+    instance,
+    wantedBytes,
+    hasBytes,
+    ...(extra !== undefined && { extra }),
+    ...(waitsFor !== undefined && { waitsFor }),
+    ...(isStuck && { isStuck }),
+    ...(isAtMax && { isAtMax }),
+    ...(storageClass !== undefined && { storageClass }),
+    ...(movesTo !== undefined && { movesTo }),
+    ...(shrinks && { shrinks }),
+    ...(isVolumeOnSharedDisk(volume) && { isFolder: true as const }),
+  };
+}

@@ -1,0 +1,59 @@
+/** Manages volume sizes. No other reconciler changes the size that a claim requests. */
+import type { Reconciler } from "../../core/run/reconciler";
+import { evaluateConditionUnlessStopped } from "../../core/run/status/facts";
+import { buildVolumeChangeConditions, buildStorageEvents, buildVolumeStatuses } from "./status";
+import { buildStorageHealthyCondition } from "./healthy";
+import { reconcileStorage } from "./reconcile";
+
+/**
+ * Short enough to catch a disk that fills quickly, given that the members' measurements are already seconds
+ * old.
+ */
+const POLL_INTERVAL_MS = 5_000;
+
+/** Runs after the members reconciler, because each member reports its own disk usage. */
+export const storageReconciler: Reconciler = {
+  name: "storage",
+  rights: [
+    {
+      apiVersion: "v1",
+      kinds: ["PersistentVolumeClaim"],
+      verbs: ["get", "list", "watch", "patch"],
+      why: "expands volumes when `spec.storage.size` is raised or `autoGrow` is triggered",
+    },
+    {
+      apiVersion: "v1",
+      kinds: ["Pod"],
+      verbs: ["get", "patch"],
+      why: "annotates a pod after its volume is expanded, so that the kubelet resizes the file system immediately",
+    },
+    {
+      apiVersion: "storage.k8s.io/v1",
+      kinds: ["StorageClass"],
+      verbs: ["list"],
+      why: "checks whether volumes can be expanded",
+    },
+    {
+      apiVersion: "v1",
+      kinds: ["ResourceQuota"],
+      verbs: ["list"],
+      why: "checks that the quota covers all volumes before expanding the first",
+    },
+  ],
+  alsoWhileHeld: true,
+  reconcile: reconcileStorage,
+  conditions: (facts) => [
+    evaluateConditionUnlessStopped("StorageHealthy", facts, () => buildStorageHealthyCondition(facts)),
+    ...buildVolumeChangeConditions(facts),
+  ],
+  status: (facts) => {
+    const volumes = buildVolumeStatuses(facts);
+    return volumes ? { volumes: [...volumes] } : {};
+  },
+  events: buildStorageEvents,
+  // While the cluster is otherwise not being reconciled, nothing else polls its disk usage.
+  comeAgainMs: (_, { volumes = [], growsWhileHeld = false }) =>
+    growsWhileHeld || volumes.some(({ waitsFor, isStuck }) => waitsFor !== undefined && !isStuck)
+      ? POLL_INTERVAL_MS
+      : undefined,
+};

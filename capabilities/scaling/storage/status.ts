@@ -1,0 +1,124 @@
+/** Builds the status, conditions and events that report volume changes. Pure. */
+import type { ClusterEvent } from "../../../api/kinds/events";
+import { resourceNames } from "../../../api/kinds/names";
+import { canonicaliseQuantity, formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
+import type { ClusterStatusChange } from "../../core/run/reconciler";
+import type { VolumeState } from "../../core/run/observed";
+import {
+  findClusterCondition,
+  trueCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+  type ClusterStatus,
+} from "../../core/run/status/facts";
+import { formatRfc3339 } from "../../../lib/kube/time";
+
+type VolumeStatus = NonNullable<ClusterStatus["volumes"]>[number];
+
+/** Online expansion takes seconds to minutes. One that takes longer needs attention. */
+const EXPANSION_TIMEOUT_MS = 600_000;
+
+/** Builds status.volumes. Keeps the previous value if the volumes were not observed. */
+export function buildVolumeStatuses(facts: ClusterStatusContext): readonly VolumeStatus[] | undefined {
+  const { observed, cluster } = facts;
+  return observed.volumes?.map((state) => buildVolumeStatus(state, facts)) ?? cluster.status?.volumes;
+}
+
+function buildVolumeStatus(state: VolumeState, facts: ClusterStatusContext): VolumeStatus {
+  const { name, instance, wantedBytes, hasBytes, storageClass, waitsFor } = state;
+  const size = {
+    wanted: canonicaliseQuantity(wantedBytes),
+    has: canonicaliseQuantity(hasBytes),
+    ...(storageClass !== undefined && { storageClass }),
+  };
+  if (waitsFor === undefined) return { name, instance, ...size };
+  return {
+    name,
+    instance,
+    ...size,
+    waitsFor: waitsFor.slice(0, 512),
+    since: formatRfc3339(getWaitStart(state, facts)),
+  };
+}
+
+/** Returns when the volume started waiting for its current desired size. */
+function getWaitStart({ name, wantedBytes }: VolumeState, { cluster, now }: ClusterStatusContext): Date {
+  const before = cluster.status?.volumes?.find((one) => one.name === name);
+  const isSame = before?.wanted === canonicaliseQuantity(wantedBytes);
+  return isSame && before?.since !== undefined ? new Date(before.since) : now;
+}
+
+export const needsVolumeReplacement = ({ movesTo, shrinks }: VolumeState): boolean =>
+  movesTo !== undefined || shrinks === true;
+
+/** Returns whether the volume will not reach its desired size without user action. */
+export function isVolumeExpansionStuck(state: VolumeState, facts: ClusterStatusContext): boolean {
+  // A replacement takes as long as all the clones do, and reports its own waits.
+  if (state.waitsFor === undefined || needsVolumeReplacement(state)) return false;
+  return (
+    state.isStuck === true ||
+    facts.now.getTime() - getWaitStart(state, facts).getTime() >= EXPANSION_TIMEOUT_MS
+  );
+}
+
+/** Describes a volume's pending change and what it is waiting for. */
+export function describePendingVolumeChange(state: VolumeState): string {
+  const { instance, extra, hasBytes, wantedBytes, movesTo, waitsFor = "" } = state;
+  const which = extra === undefined ? "the data volume" : `volume ${extra}`;
+  const sizes = `from ${formatQuantity(hasBytes)} to ${formatQuantity(wantedBytes)}`;
+  const next = movesTo === undefined ? "a smaller volume" : `a volume of StorageClass ${movesTo}`;
+  const what = needsVolumeReplacement(state)
+    ? `Moving ${instance} to ${next}`
+    : `Expanding ${which} of ${instance} ${sizes}`;
+  return `${what}: waiting for ${waitsFor}.`;
+}
+
+/** Builds the Reconciling condition while volumes are being expanded or replaced. */
+export function buildVolumeChangeConditions({
+  observed,
+  initialised,
+}: ClusterStatusContext): readonly ConditionFinding[] {
+  const { volumes = [], exchanged = [] } = observed;
+  const open = volumes.filter(({ waitsFor }) => waitsFor !== undefined);
+  if (!initialised || open.length + exchanged.length === 0) return [];
+  const all = volumes.length + exchanged.length;
+  const head = `Volumes up to date: ${volumes.length - open.length} of ${all}.`;
+  const message = [head, ...open.map(describePendingVolumeChange)].join(" ").slice(0, 4_000);
+  return [{ ...trueCondition("Reconciling", message), reason: "Growing" }];
+}
+
+export function buildStorageEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+  return [
+    ...buildDiskFillingEvents({ before, after }),
+    ...buildExpansionEvents(before?.volumes, after.volumes),
+  ];
+}
+
+/** Emits an event when a volume starts filling up, and another when that gets worse. */
+function buildDiskFillingEvents({
+  before,
+  after,
+}: Pick<ClusterStatusChange, "before" | "after">): ClusterEvent[] {
+  const [was, is] = [
+    findClusterCondition(before, "StorageHealthy"),
+    findClusterCondition(after, "StorageHealthy"),
+  ];
+  if (is?.status !== "False" || is.reason === "Deleted") return [];
+  return is.reason === was?.reason || was?.reason === "Full"
+    ? []
+    : [{ reason: "DiskFilling", message: is.message }];
+}
+
+/** Compares capacities, so that a manual expansion is reported too. */
+function buildExpansionEvents(
+  before: readonly VolumeStatus[] = [],
+  after: readonly VolumeStatus[] = [],
+): ClusterEvent[] {
+  return after.flatMap(({ name, instance, has }): ClusterEvent[] => {
+    const which =
+      name === resourceNames.dataVolume(instance) ? `The volume of ${instance}` : `Volume ${name}`;
+    const former = before.find((one) => one.name === name)?.has;
+    if (former === undefined || parseQuantity(former) >= parseQuantity(has)) return [];
+    return [{ reason: "VolumeGrown", message: `${which} was expanded from ${former} to ${has}.` }];
+  });
+}

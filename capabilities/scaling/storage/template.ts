@@ -1,0 +1,80 @@
+/**
+ * A StatefulSet's volume claim template is immutable. When the volumes outgrow it or need another class, the
+ * StatefulSet is recreated. Its pod keeps running and is adopted by the new one (instances/statefulset.ts).
+ * An outdated template blocks nothing.
+ */
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
+import { isClaimTemplateOutdated } from "../../core/cluster/dataClaim";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { releaseVolumeOwnership } from "../../core/cluster/volumes";
+import { describeDisruptionWait } from "../../core/run/disruption";
+import type { ReconcileContext } from "../../core/run/context";
+import type { VolumeState } from "../../core/run/observed";
+import { getChangedStorageClass, getTemplateStorageClass } from "./move";
+import { toObjectRef, type KubeObject, type StatefulSet } from "../../../lib/kube/objects";
+
+/** Recreates at most one StatefulSet per reconcile. Call this after observing the volumes. */
+export async function updateVolumeClaimTemplates(
+  context: ReconcileContext,
+  volumes: readonly VolumeState[],
+): Promise<void> {
+  const { cluster, kube, namespace, observed, members, disruption } = context;
+  if (isStopRequested(cluster) || !members.leader) return;
+  if (volumes.some(({ waitsFor }) => waitsFor !== undefined) || describeDisruptionWait(disruption)) return;
+  for (const instance of (observed.instances ?? []).filter(isIdle)) {
+    const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name: instance.name };
+    const set = await kube.get<StatefulSet>(ref);
+    if (set === undefined || set.metadata.deletionTimestamp !== undefined) continue;
+    const group = resolveClusterForMember(cluster, instance);
+    if (await renewTemplate(context, set, group)) return;
+  }
+}
+
+/** @returns false if the StatefulSet's volume template is up to date. */
+async function renewTemplate(
+  { kube, namespace }: ReconcileContext,
+  set: StatefulSet,
+  group: DefaultedCluster,
+): Promise<boolean> {
+  const isBehind = isClaimTemplateOutdated(set, group);
+  const isClassRemoved =
+    getTemplateStorageClass(set) !== undefined && group.spec.storage.storageClass === undefined;
+  if (!isBehind && !isClassRemoved) return false;
+  const name = resourceNames.dataVolume(set.metadata.name);
+  const claim = await kube.get<KubeObject>({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    namespace,
+    name,
+  });
+  if (claim === undefined) return true;
+  // After a cancelled move, the next volume must not be created on the abandoned class.
+  const isCancelled = isClassRemoved && isMarkedForMove(claim);
+  if (!isBehind && !isCancelled) return false;
+  // A volume that the StatefulSet still owns could be deleted with it.
+  if (await releaseVolumeOwnership(kube, [set], [claim])) return true;
+  const markClaim = (movesTo: string | null) =>
+    kube.patch(toObjectRef(claim), { metadata: { annotations: { [ANNOTATION.movesTo]: movesTo } } });
+  const movesTo = getChangedStorageClass(set, group);
+  // The move is recorded first, because the new template does not show that the volume must be replaced.
+  if (movesTo !== undefined) await markClaim(movesTo);
+  await kube.release(toObjectRef(set), set.metadata.uid);
+  if (isCancelled) await markClaim(null);
+  return true;
+}
+
+const isMarkedForMove = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[ANNOTATION.movesTo] !== undefined;
+
+/** Recreating the StatefulSet of a busy instance would lose pending requests for it or its pod. */
+const isIdle = ({ wanted, kind, pod, target, fillsFrom, volumeDeleted, member }: ObservedInstance): boolean =>
+  wanted &&
+  kind !== "witness" &&
+  pod?.terminating === false &&
+  member?.ready === true &&
+  target?.settled === true &&
+  target.restart === undefined &&
+  fillsFrom === undefined &&
+  volumeDeleted === undefined;

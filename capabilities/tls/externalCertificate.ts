@@ -1,0 +1,201 @@
+/**
+ * Rolls out the external certificate from `spec.tls.secretName` or `spec.tls.issuer` to the MySQL port. It is
+ * copied to `<cluster>-tls`, so an invalid or deleted source Secret changes nothing. It is served only once
+ * all members connect to each other on the admin port (api/wire/agent.ts, ADMIN_PORT).
+ */
+import { X509Certificate } from "node:crypto";
+import { rootCertificates } from "node:tls";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
+import { usesExternalCertificate } from "../../api/plan/effectiveOptions";
+import { ANNOTATION } from "../../api/kinds/labels";
+import { resourceNames } from "../../api/kinds/names";
+import { selectHostByCertificate, buildApplicationHosts } from "../core/cluster/applicationHost";
+import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../core/cluster/clientCaBundle";
+import type { ObservedInstance } from "../core/cluster/instance";
+import { buildSecret, decodeSecretValue } from "../core/cluster/secrets";
+import type { Secret } from "../../lib/kube/objects";
+import { formatRfc3339 } from "../../lib/kube/time";
+import type { ReconcileContext } from "../core/run/context";
+import type { ObservedClusterState } from "../core/run/observed";
+import {
+  PREVIOUS_CA_RETENTION_MS,
+  planCertificateChange,
+  type ServedCertificate,
+  type CertificateChangeStep,
+} from "./changeover";
+import {
+  joinPemCertificates,
+  splitPemCertificates,
+  validateExternalCertificate,
+  type ValidatedCertificate,
+} from "./validateExternalCert";
+import { requestIssuerCertificate, deleteUnusedIssuerCertificate } from "./certManager";
+
+/** Takes one rollout step and returns any problem with the certificate, or what it is waiting for. */
+export async function reconcileExternalCertificate(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, secrets, name, observed, now } = context;
+  if (!cluster.spec.tls.issuer) await deleteUnusedIssuerCertificate(context);
+  const [stored, own] = [
+    secrets.get(resourceNames.tlsSecret(name)),
+    secrets.get(resourceNames.caSecret(name)),
+  ];
+  // A Secret that was created or renewed in this reconcile becomes visible in the next one.
+  if (!stored || !own || (observed.tls?.renewed ?? []).length > 0) return {};
+  const authorities = splitPemCertificates(decodeSecretValue(own, "ca.crt"));
+  const served = readServedCertificate(stored, authorities, now);
+  if (!usesExternalCertificate(cluster.spec)) return pruneExternalAuthority(context, stored, served);
+  const issuerState = cluster.spec.tls.issuer && (await requestIssuerCertificate(context));
+  const external = await readExternalCertificate(context);
+  if (!("chain" in external)) return { certified: issuerState ?? external };
+  const found = await advanceRollout(context, { stored, given: external, shown: served, authorities });
+  const host = getApplicationHost(context, external.certificate);
+  const coversHost = new X509Certificate(external.certificate).checkHost(host) !== undefined;
+  return { certified: issuerState ?? { ...found, ...(!coversHost && { lacks: host }) } };
+}
+
+/** Returns the host that the app Secret will name once this certificate is served. */
+const getApplicationHost = ({ name, namespace, settings }: ReconcileContext, certificate: string): string =>
+  selectHostByCertificate(buildApplicationHosts(name, namespace, settings), certificate);
+
+interface RolloutState {
+  readonly stored: Secret;
+  readonly given: ValidatedCertificate;
+  readonly shown: ServedCertificate;
+  /** The cluster's own CA certificates. */
+  readonly authorities: readonly string[];
+}
+
+/** Takes the next step towards serving a valid certificate, and returns what the following step waits for. */
+async function advanceRollout(
+  context: ReconcileContext,
+  { stored, given: external, shown: served, authorities }: RolloutState,
+): Promise<{ readonly waitsFor?: string }> {
+  const { observed, now } = context;
+  const next = {
+    certificate: external.certificate,
+    clients: [...new Set([...external.clients, ...authorities])],
+  };
+  const step = planCertificateChange(served, next, now.getTime());
+  const blocker = hasExternalCertificate(stored) ? undefined : findAdminPortBlocker(observed.instances);
+  const isDue = "clients" in step && (step.do === "tell" || blocker === undefined);
+  if (isDue)
+    await context.kube.apply(buildTlsSecret(context, { stored, given: external, step, authorities }));
+  const waitsFor = blocker ?? describeStepWait(step);
+  return waitsFor === undefined ? {} : { waitsFor };
+}
+
+function readServedCertificate(stored: Secret, authorities: readonly string[], now: Date): ServedCertificate {
+  const { annotations = {} } = stored.metadata;
+  const until = Date.parse(annotations[ANNOTATION.certificateEnds] ?? "");
+  const published = splitPemCertificates(decodeSecretValue(stored, CLIENT_CA_BUNDLE_KEY));
+  return {
+    certificate: decodeSecretValue(stored, "tls.crt"),
+    clients: published.length > 0 ? published : authorities,
+    changedMs: Date.parse(annotations[ANNOTATION.changed] ?? "") || 0,
+    isGood: !(until <= now.getTime()),
+  };
+}
+
+async function readExternalCertificate(
+  context: ReconcileContext,
+): Promise<ValidatedCertificate | NonNullable<ObservedClusterState["certified"]>> {
+  const { cluster, kube, name, namespace, now } = context;
+  const { issuer, secretName = resourceNames.issued(name), sans } = cluster.spec.tls;
+  const from = `Secret ${secretName}`;
+  const secret = await kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: secretName });
+  if (!secret && issuer) return { waitsFor: `cert-manager to create ${from}` };
+  if (!secret)
+    return {
+      problem: `${from} does not exist. Create it in namespace ${namespace} with the keys tls.crt and tls.key.`,
+    };
+  const [certificate, key, authority] = ["tls.crt", "tls.key", "ca.crt"].map((one) =>
+    decodeSecretValue(secret, one),
+  );
+  const addTo = issuer && `ca.crt in the issuer's own Secret, and delete ${from}`;
+  return validateExternalCertificate(
+    {
+      from,
+      certificate: certificate ?? "",
+      key: key ?? "",
+      authority: authority ?? "",
+      ...(addTo && { addTo }),
+    },
+    {
+      names: sans ?? [getApplicationHost(context, certificate ?? "")],
+      now,
+      publicAuthorities: rootCertificates,
+    },
+  );
+}
+
+/** Names the members whose replication would break if port 3306 served an external certificate. */
+function findAdminPortBlocker(instances: readonly ObservedInstance[] = []): string | undefined {
+  const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
+  if (members.length === 0) return "the first instance to be created";
+  const lacking = members.filter(({ member }) => {
+    const { members: port, source = MYSQL_ADMIN_PORT } = member?.ports ?? {};
+    return port !== MYSQL_ADMIN_PORT || source !== MYSQL_ADMIN_PORT;
+  });
+  const who = lacking.map(({ name }) => name).join(", ");
+  return who === "" ? undefined : `${who} to restart and use the admin port for replication`;
+}
+
+function describeStepWait(step: CertificateChangeStep): string | undefined {
+  if (step.do === "tell") return "clients to pick up the new CA certificate";
+  return step.do === "wait"
+    ? `clients to pick up the new CA certificate (until ${formatRfc3339(new Date(step.untilMs))})`
+    : undefined;
+}
+
+interface RolloutUpdate extends Omit<RolloutState, "shown"> {
+  readonly step: Extract<CertificateChangeStep, { readonly clients: readonly string[] }>;
+}
+
+/** Builds `<cluster>-tls` as it should be after the step. */
+function buildTlsSecret(
+  context: ReconcileContext,
+  { stored, given: external, step, authorities }: RolloutUpdate,
+): Secret {
+  const { now, initialised, cluster } = context;
+  const isNew = step.do === "show" || hasExternalCertificate(stored);
+  const former = step.do === "forget" ? [] : splitPemCertificates(decodeSecretValue(stored, "ca.crt"));
+  const keepsFormer = step.do === "tell";
+  const values = {
+    "tls.crt": keepsFormer ? decodeSecretValue(stored, "tls.crt") : external.certificate,
+    "tls.key": keepsFormer ? decodeSecretValue(stored, "tls.key") : external.key,
+    "ca.crt": joinPemCertificates([...authorities, ...external.chain, ...former]),
+    [CLIENT_CA_BUNDLE_KEY]: joinPemCertificates(step.clients),
+  };
+  const ends = keepsFormer
+    ? stored.metadata.annotations?.[ANNOTATION.certificateEnds]
+    : formatRfc3339(external.notAfter);
+  return buildSecret(context, stored.metadata.name, values, {
+    // Before the first primary exists, clients get all CAs from the start and need no waiting period.
+    [ANNOTATION.changed]: formatRfc3339(initialised ? now : new Date(0)),
+    ...(isNew && {
+      [ANNOTATION.certificate]: cluster.spec.tls.secretName ?? resourceNames.issued(context.name),
+    }),
+    ...(isNew && ends !== undefined && { [ANNOTATION.certificateEnds]: ends }),
+  });
+}
+
+/**
+ * Removes the external CA from the clients' bundle a day after the cluster returns to its own certificate.
+ */
+async function pruneExternalAuthority(
+  context: ReconcileContext,
+  stored: Secret,
+  { changedMs }: ServedCertificate,
+): Promise<Partial<ObservedClusterState>> {
+  const isDue =
+    decodeSecretValue(stored, CLIENT_CA_BUNDLE_KEY) !== "" &&
+    context.now.getTime() >= changedMs + PREVIOUS_CA_RETENTION_MS;
+  if (!isDue) return {};
+  const values = ["tls.crt", "tls.key", "ca.crt"].map(
+    (key) => [key, decodeSecretValue(stored, key)] as const,
+  );
+  await context.kube.apply(buildSecret(context, stored.metadata.name, Object.fromEntries(values)));
+  return {};
+}

@@ -1,0 +1,73 @@
+/** Determines the image of a cluster that does not set `spec.image`. Pure. */
+import {
+  validateCatalogImage,
+  findCatalogImage,
+  getCurrentAdoptedImage,
+  type ImageCatalog,
+} from "../../../api/mysql/catalog";
+import {
+  parseMysqlVersion,
+  extractPatchVersion,
+  getMysqlSeriesName,
+  getShippedPatchVersion,
+} from "../../../api/mysql/versions";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { listCatalogNamespaces } from "./findCatalog";
+
+export type DesiredImage =
+  | { readonly image: string }
+  /** The problem and its remedy, as complete sentences. */
+  | { readonly fault: string };
+
+/** `catalog` is the ConfigMap's data, or undefined if the ConfigMap does not exist. */
+export function resolveCatalogImage(
+  cluster: DefaultedCluster,
+  catalog: ImageCatalog | undefined,
+): DesiredImage {
+  const { imageCatalog = "", version } = cluster.spec;
+  const prefix = `spec.imageCatalog: ${imageCatalog}`;
+  if (!catalog)
+    return {
+      fault: `${prefix} does not exist. Create a ConfigMap with that name in namespace ${listCatalogNamespaces(cluster).join(" or ")}.`,
+    };
+  const image = findCatalogImage(catalog, version)?.trim();
+  if (image === undefined || image === "")
+    return {
+      fault: `${prefix} has no image for MySQL ${version}. Add the key "${getMysqlSeriesName(version)}".`,
+    };
+  const fault = validateCatalogImage(image);
+  return fault === undefined
+    ? { image }
+    : { fault: `${prefix}: ${image} ${fault}. Specify an image with a fixed tag or a digest.` };
+}
+
+/**
+ * Implements `maintenance.upgrade: patch`: selects this release's patch version if an older patch is running.
+ * A patch version that is pinned in the spec is kept. Tests override `shipped`, because a release knows only
+ * one patch per series.
+ */
+export function resolvePatchUpgradeImage(
+  cluster: DefaultedCluster,
+  repository: string,
+  shipped: (series: string) => string | undefined = getShippedPatchVersion,
+): DesiredImage | undefined {
+  const { spec, status } = cluster;
+  const taken = getCurrentAdoptedImage(cluster);
+  const kept = taken === undefined ? undefined : { image: taken };
+  const isAutomatic =
+    spec.maintenance?.upgrade === "patch" && parseMysqlVersion(spec.version)?.patch === undefined;
+  const series = getMysqlSeriesName(spec.version);
+  const next = shipped(series);
+  if (!isAutomatic || next === undefined) return kept;
+  return isNewerPatch(next, extractPatchVersion(status?.version)) ? { image: `${repository}:${next}` } : kept;
+}
+
+/** Returns false for different series, and while the running version is unknown. */
+function isNewerPatch(next: string, running: string | undefined): boolean {
+  const [candidate, current] = [parseMysqlVersion(next), parseMysqlVersion(running ?? "")];
+  return (
+    current !== undefined &&
+    current.series === candidate?.series &&
+    (candidate.patch ?? 0) > (current.patch ?? 0)
+  );
+}

@@ -1,0 +1,33 @@
+/** Selects MySQL images from an image catalog or from the patch versions of this Porpoise release. */
+import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import type { Reconciler } from "../../core/run/reconciler";
+import { falseCondition, stalledCondition } from "../../core/run/status/facts";
+import { reconcileImageCatalog } from "./reconcile";
+
+/** Runs early, because it determines the image of the pods. */
+export const imageCatalogReconciler: Reconciler = {
+  name: "catalog",
+  rights: [
+    {
+      apiVersion: "v1",
+      kinds: ["ConfigMap"],
+      verbs: ["get"],
+      why: "reads the image catalogs that clusters refer to",
+    },
+  ],
+  podsDependOnIt: true,
+  reconcile: reconcileImageCatalog,
+  conditions({ observed }) {
+    const { next, fault } = observed.catalog ?? {};
+    const text = next && `The update to image ${next.image} is waiting for ${next.waitsFor}.`;
+    return [
+      ...(fault === undefined ? [] : [stalledCondition("ImagePull", fault)]),
+      ...(text
+        ? [falseCondition("ConfigApplied", next.isWindow ? "WindowPending" : "RestartPending", text)]
+        : []),
+    ];
+  },
+  // The other reconcilers see a newly recorded image only in the next reconciliation, so one is scheduled.
+  comeAgainMs: (_, { catalog: found, prerequisitesUnknown }) =>
+    prerequisitesUnknown && !found?.fault ? REQUEUE_DEGRADED_MS : undefined,
+};

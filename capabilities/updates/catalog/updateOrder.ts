@@ -1,0 +1,43 @@
+/**
+ * Staggers an image update across clusters. One cluster goes first. After that, as many clusters update
+ * concurrently as are already healthy on the new image. A cluster that does not become healthy halts the
+ * update for all others. Each cluster decides independently from the same sorted list, so no two clusters
+ * claim the same slot. Pure.
+ */
+import type { AdoptedImage } from "../../../api/mysql/catalog";
+
+export interface ImageUpdatePeer {
+  /** "namespace/name" */
+  readonly key: string;
+  readonly taken: AdoptedImage;
+  /** The cluster is Ready, and every instance is up to date and runs the recorded image. */
+  readonly isWell: boolean;
+  /** The cluster is stopped, paused or being deleted, so it is skipped. */
+  readonly isAway: boolean;
+}
+
+/** Longer than the rolling restart of most clusters. */
+const UPDATE_TIMEOUT_MS = 15 * 60_000;
+
+/**
+ * Returns what the cluster `key` is waiting for, or undefined if it may update now. `peers` lists all
+ * clusters with the same image source, including this one.
+ */
+export function findImageUpdateBlocker(
+  key: string,
+  image: string,
+  { peers, now }: { readonly peers: readonly ImageUpdatePeer[]; readonly now: number },
+): string | undefined {
+  const active = peers.filter(({ isAway }) => !isAway);
+  const started = active.filter(({ taken }) => taken.image === image);
+  const updating = started.filter(({ isWell }) => !isWell);
+  const overdue = updating.find(({ taken }) => now - Date.parse(taken.at) >= UPDATE_TIMEOUT_MS);
+  if (overdue)
+    return `cluster ${overdue.key} to become ready with ${image} (its update started at ${overdue.taken.at})`;
+  const waiting = active.filter(({ taken }) => taken.image !== image).map((peer) => peer.key);
+  const position = waiting.sort().indexOf(key);
+  const maxConcurrent = Math.max(1, started.length - updating.length);
+  if (updating.length + Math.max(0, position) < maxConcurrent) return undefined;
+  const first = updating[0]?.key ?? waiting[0] ?? "";
+  return `cluster ${first} to be updated first`;
+}

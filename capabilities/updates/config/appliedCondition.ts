@@ -1,0 +1,130 @@
+/** Computes the ConfigApplied condition. Pure. */
+import { agentResetsRemovedOptions } from "../../../api/wire/earlierReleases";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
+import { isDynamicOption } from "../../../api/plan/effectiveOptions";
+import { resourceNames } from "../../../api/kinds/names";
+import { isIgnoredLegacyOption, describeReservedOption } from "../../../api/mysql/reservedOptions";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { getIntentEpoch, hasOutdatedIntent } from "../../core/cluster/intent";
+import type { RolloutProgress } from "../../core/run/observed";
+import {
+  falseCondition,
+  trueCondition,
+  joinInstanceNames,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+
+/** The condition is True when mysqld runs with the options in the spec. */
+export function computeConfigAppliedCondition(facts: ClusterStatusContext): ConditionFinding {
+  const { observed, cluster, members } = facts;
+  const pending = observed.rollout && reportPendingRestart(observed.rollout);
+  if (pending) return pending;
+  const desiredVersion = { epoch: getIntentEpoch(cluster), generation: cluster.metadata.generation ?? 0 };
+  const hasConfirmed = (member: MemberStatus): boolean =>
+    !hasOutdatedIntent(member, desiredVersion) && member.options?.pending !== true;
+  const behind = members.answers.filter((member) => !hasConfirmed(member));
+  if (behind.length > 0 || members.answers.length === 0) {
+    const who = behind.length > 0 ? joinInstanceNames(behind) : "any instance";
+    return {
+      ...falseCondition(
+        "ConfigApplied",
+        HEALTHY_REASON,
+        `The configuration has not yet been confirmed by ${who}.`,
+      ),
+      status: "Unknown",
+    };
+  }
+  const refused = describeUnappliedSettings(facts);
+  if (refused !== "") return falseCondition("ConfigApplied", "Rejected", refused.slice(0, 4_000));
+  const others = (cluster.files?.others ?? []).map((one) => ` ${one}`).join("");
+  return trueCondition("ConfigApplied", `All MySQL options are in effect.${others}`.slice(0, 4_000));
+}
+
+function reportPendingRestart({
+  outdated,
+  byHand,
+  waitsFor,
+  isWindow,
+}: RolloutProgress): ConditionFinding | undefined {
+  if (outdated.length === 0) return undefined;
+  const what = [...new Set(outdated.map(({ why }) => why))].join("; ");
+  const next = byHand
+    ? " Because update.strategy is onDelete, delete the pods yourself, replicas first."
+    : waitsFor === undefined
+      ? ""
+      : ` Waiting for ${waitsFor}.`;
+  const text = `A restart of ${joinInstanceNames(outdated)} is pending (${what}).${next}`;
+  return falseCondition("ConfigApplied", isWindow ? "WindowPending" : "RestartPending", text.slice(0, 4_000));
+}
+
+/** Describes the settings in the spec and the Secrets that were not applied. Returns "" if there are none. */
+function describeUnappliedSettings({
+  observed,
+  cluster: { metadata, spec, files },
+  members,
+}: ClusterStatusContext): string {
+  const each = [
+    describeRejectedOptions(members.answers),
+    describeOptionsNotReset(observed.instances ?? []),
+    describeIgnoredOptions(Object.keys(spec.config ?? {})),
+    ...(files?.left ?? []),
+    describeReservedNames(members.writer?.reservedNames ?? [], metadata.name),
+    describeRootAccountConflict(members.writer),
+    observed.secrets?.frayed,
+  ];
+  return each.filter((one) => one !== undefined).join(" ");
+}
+
+/** Describes options that release 0.1.0 accepted and that are no longer passed to mysqld. */
+function describeIgnoredOptions(keys: readonly string[]): string | undefined {
+  const found = keys.filter(isIgnoredLegacyOption).map((key) => `${key} ${describeReservedOption(key)}`);
+  return found.length === 0
+    ? undefined
+    : `Ignored in spec.config: ${found.join("; ")}. Remove ${found.length === 1 ? "this option" : "these options"}.`;
+}
+
+/**
+ * `found` is reported by the primary's agent. Only known keys are printed, because Secret values must never
+ * be shown and the agent's text is untrusted.
+ */
+function describeReservedNames(found: readonly string[], cluster: string): string | undefined {
+  const where = {
+    "root/username": `${resourceNames.rootSecret(cluster)} (username)`,
+    "app/username": `${resourceNames.appSecret(cluster)} (username)`,
+    "app/database": `${resourceNames.appSecret(cluster)} (database)`,
+  };
+  const known = Object.entries(where).flatMap(([key, secret]) => (found.includes(key) ? [secret] : []));
+  if (known.length === 0) return undefined;
+  return `A name in Secret ${known.join(", ")} is reserved for MySQL or Porpoise, so the account or database was not created. Choose a different name.`;
+}
+
+function describeRootAccountConflict(writer: MemberStatus | undefined): string | undefined {
+  if (writer?.isRootTaken !== true) return undefined;
+  return "spec.rootAccess: remote needs to create root@'%', but an account with that name already exists and is not managed by Porpoise, so it was left unchanged. Drop or rename it, or set rootAccess: local.";
+}
+
+/** Describes the options that mysqld rejected at run time, if any. */
+function describeRejectedOptions(members: readonly MemberStatus[]): string | undefined {
+  const instancesByError = new Map<string, string[]>();
+  for (const { name, options } of members)
+    for (const [option, why] of Object.entries(options?.refused ?? {}))
+      instancesByError.set(`${option}: ${why}`, [...(instancesByError.get(`${option}: ${why}`) ?? []), name]);
+  if (instancesByError.size === 0) return undefined;
+  const each = [...instancesByError].map(([what, names]) => `${names.join(", ")}: ${what}`).join("; ");
+  return `mysqld rejected an option on ${each}. Set a different value.`.slice(0, 4_000);
+}
+
+function describeOptionsNotReset(instances: readonly ObservedInstance[]): string | undefined {
+  const found = instances.flatMap(({ name, member, pod, target }) => {
+    const answer = member?.options;
+    if (answer === undefined || agentResetsRemovedOptions(answer) || !target?.options) return [];
+    const wanted = target.options;
+    const removed = Object.keys(pod?.startedWith ?? {}).filter((option) => wanted[option] === undefined);
+    const options = removed.filter((option) => isDynamicOption(option) && !isIgnoredLegacyOption(option));
+    return options.length === 0 ? [] : [`${options.join(", ")} on ${name}`];
+  });
+  if (found.length === 0) return undefined;
+  return `Removed options are still in effect because agents from an older release cannot reset them: ${found.join("; ")}. Set spec.update.agent: now, or restart the instances.`;
+}

@@ -1,0 +1,93 @@
+/**
+ * Manages the ConfigMap `<cluster>-config`, which holds my.cnf. mysqld reads the file at startup. Dynamic
+ * options are also sent to the agents, which apply them online.
+ */
+import { createHash } from "node:crypto";
+import { readForcedDemotion } from "../../../api/kinds/deposed";
+import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
+import { collectRequestedOptions } from "../../../api/plan/effectiveOptions";
+import { INSTANCES_GROUP, type MemberGroupName } from "../../../api/kinds/members";
+import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../../api/kinds/names";
+import { readMinimumWriterEpoch } from "../../../api/kinds/siteRole";
+import { formatDemotionLine, formatWriterEpochLine } from "../../../api/wire/site";
+import { resolveClusterForGroup, type DefaultedCluster } from "../../core/cluster/cluster";
+import { type ReconcileContext } from "../../core/run/context";
+import { buildClusterOwnerReference, type KubeObject } from "../../../lib/kube/objects";
+import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/configFiles";
+import { computeEffectiveOptions, renderMyCnf, type MyCnfOptions } from "../../core/cluster/options";
+import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
+
+export interface ConfigMap extends KubeObject {
+  readonly data: Readonly<Record<string, string>>;
+}
+
+/**
+ * `options` applies to the instances. `poolOptions` is keyed by pool name, or by ordinal for an instance with
+ * overridden resources.
+ */
+export interface ClusterMysqlOptions {
+  readonly options: MyCnfOptions;
+  readonly poolOptions: Readonly<Record<string, MyCnfOptions>>;
+}
+
+/** Every group of members gets the same options, sized for that group's memory. Pure. */
+export function computeClusterMysqlOptions(cluster: DefaultedCluster): ClusterMysqlOptions {
+  const sized = (group: MemberGroupName, ordinal?: number) =>
+    computeEffectiveOptions(
+      collectRequestedOptions(cluster.spec),
+      getMysqlMemoryBytes(resolveClusterForGroup(cluster, group, ordinal)),
+    );
+  const pools = (cluster.spec.readReplicas ?? []).map(({ name }) => [name, sized(name)] as const);
+  const others = (cluster.spec.overrides ?? []).flatMap(({ ordinals, resources }) =>
+    resources === undefined ? [] : ordinals.map((one) => [String(one), sized(INSTANCES_GROUP, one)] as const),
+  );
+  return { options: sized(INSTANCES_GROUP), poolOptions: Object.fromEntries([...pools, ...others]) };
+}
+
+export function buildMyCnfConfigMap(
+  context: Pick<ReconcileContext, "cluster" | "name" | "namespace">,
+  { options, poolOptions }: ClusterMysqlOptions,
+): ConfigMap {
+  const { cluster, name, namespace } = context;
+  const deposition = readForcedDemotion(cluster);
+  const role = `${deposition ? formatDemotionLine(deposition) : ""}${formatWriterEpochLine(readMinimumWriterEpoch(cluster))}`;
+  const file = (of: MyCnfOptions): string => `${renderMyCnf(of)}${role}`;
+  const pools = Object.entries(poolOptions).map(([pool, own]) => [getPoolMyCnfKey(pool), file(own)] as const);
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: {
+      name: resourceNames.configMap(name),
+      namespace,
+      labels: buildClusterLabels(name, "config"),
+      annotations: { [ANNOTATION.revision]: hashMysqlOptions(options) },
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
+    data: {
+      [MY_CNF_KEY]: file(options),
+      ...Object.fromEntries(pools),
+      ...(cluster.spec.fileOptions && {
+        [CACHED_FILE_OPTIONS_KEY]: JSON.stringify(cluster.spec.fileOptions),
+      }),
+    },
+  };
+}
+
+export function hashMysqlOptions(options: MyCnfOptions): string {
+  return createHash("sha256").update(JSON.stringify(options)).digest("hex").slice(0, 10);
+}
+
+/** Applies the ConfigMap, and returns the options that mysqld will use at its next start. */
+export async function reconcileMysqlConfig(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const all = computeClusterMysqlOptions(context.cluster);
+  return {
+    ...all,
+    ...appendNameConflicts(
+      context,
+      await context.applier.applyAll([buildMyCnfConfigMap(context, all)], { dependents: () => "every pod" }),
+    ),
+  };
+}

@@ -1,0 +1,85 @@
+/**
+ * Updates the agents in running pods to this release, one at a time, while mysqld keeps running. Followers go
+ * first, and the leader goes last after transferring leadership. A faulty bundle halts the update at the
+ * first member, which does not become ready until its supervisor reverts to the last working bundle. Pure.
+ */
+import { computeChangePlan, findPlanStep } from "../../../api/plan/plan";
+import type { ClusterMembers } from "../../core/cluster/members/members";
+import { toPlanMember, selectInstancesByName } from "../../core/cluster/planMembers";
+import { describePendingAgentUpdate, type AgentUpdateAttempts } from "../../core/run/pendingEffects";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { describeManualSwitchoverWait } from "./pacing";
+
+export interface AgentUpdateInput extends AgentUpdateAttempts {
+  readonly members: ClusterMembers;
+  readonly policy: "lazy" | "window" | "now";
+  /** Whether the switchover before the leader's update is automatic or manual. */
+  readonly primary?: "switchover" | "manual";
+  /** The last disruptive action, if its effect has not been observed yet. */
+  readonly settling?: string;
+}
+
+export type AgentUpdateStep =
+  | { readonly do: "nothing" }
+  | { readonly do: "wait"; readonly waitsFor: string; readonly byPerson?: true }
+  | { readonly do: "renew"; readonly instance: ObservedInstance };
+
+/** An agent that does not report its bundle is skipped, because it cannot accept a new one. */
+export function decideAgentUpdateStep(input: AgentUpdateInput): AgentUpdateStep {
+  const { members, sha256, policy, primary, settling } = input;
+  const outdated =
+    policy !== "now" ? [] : members.all.filter((instance) => runsOtherBundle(instance, sha256));
+  const next = selectNextInstance(outdated, input);
+  if (!next) return { do: "nothing" };
+  const blocker =
+    settling ?? findBundleRejection(outdated, input) ?? describePendingAgentUpdate(members.all, input);
+  if (blocker !== undefined) return { do: "wait", waitsFor: blocker };
+  if (!members.leader) return { do: "wait", waitsFor: "a primary before updating the agents" };
+  const needsSwitchover = next.name === members.leader.name && members.electable.length > 1;
+  if (primary === "manual" && needsSwitchover)
+    return { do: "wait", waitsFor: describeManualSwitchoverWait(next.name), byPerson: true };
+  if (members.canRestartAgent(next)) return { do: "renew", instance: next };
+  return { do: "wait", waitsFor: "enough healthy voters to update the agents safely" };
+}
+
+/**
+ * Follows the plan that admission prints (api/plan/plan.ts). The leader's agent transfers leadership
+ * automatically before it exits.
+ */
+function selectNextInstance(
+  outdated: readonly ObservedInstance[],
+  { members }: AgentUpdateInput,
+): ObservedInstance | undefined {
+  const buildPlanState = (agentOf: (one: ObservedInstance) => "former" | "present") => ({
+    members: members.all.map((one) => ({ ...toPlanMember(one), agent: agentOf(one) })),
+  });
+  const found = buildPlanState((one) => (outdated.includes(one) ? "former" : "present"));
+  const steps = computeChangePlan({
+    found,
+    wanted: buildPlanState(() => "present"),
+    primary: members.leader?.name,
+  });
+  return selectInstancesByName(
+    findPlanStep(steps, "renew")?.steps.map(({ name }) => name) ?? [],
+    outdated,
+  )[0];
+}
+
+function runsOtherBundle({ member, pod }: ObservedInstance, sha256: string | undefined): boolean {
+  const own = member?.bundle?.sha256 ?? "";
+  return sha256 !== undefined && own !== "" && own !== sha256 && pod?.terminating === false;
+}
+
+/** A bundle that one member rejected is not sent to any other. */
+function findBundleRejection(
+  outdated: readonly ObservedInstance[],
+  { sent }: AgentUpdateAttempts,
+): string | undefined {
+  const tried = outdated.find(
+    ({ pod, member }) => sent.has(pod?.uid ?? "") && member?.bundle?.refused !== undefined,
+  );
+  return (
+    tried &&
+    `a working agent release (${tried.name} rejected the update: ${tried.member?.bundle?.refused ?? ""})`
+  );
+}

@@ -1,0 +1,138 @@
+/**
+ * Decides the next step of a rolling restart (architecture.md, Rolling changes). Learners, the witness and
+ * the replicas restart one at a time, and each has to catch up before the next. A switchover follows, and the
+ * former primary restarts last. The rollout waits while a member is unavailable. Pure.
+ */
+import { shouldWaitForMember, isMemberPodBlocked } from "../../core/run/podBlockers";
+import { findImmediateRestart, selectRestartableInstances } from "../../core/run/requestedRestarts";
+import { planRollingRestart, type RollingRestartPlan } from "../../core/run/restarts";
+import { formatPodProblem, type ObservedInstance } from "../../core/cluster/instance";
+import type { ClusterMembers } from "../../core/cluster/members/members";
+import { findPodDeletionBlocker } from "../../core/cluster/dataLossGuard";
+import { NO_ROLLOUT_PACING, findRolloutDelay, type RolloutPacing } from "./pacing";
+
+export interface RolloutInput {
+  readonly members: ClusterMembers;
+  readonly strategy: "rolling" | "onDelete";
+  /** Defaults to no delays. */
+  readonly pace?: RolloutPacing;
+  /** A membership change that has to finish first. */
+  readonly busy?: string;
+  /** The last disruptive action, if its effect has not been observed yet. */
+  readonly settling?: string;
+  /** An in-place restore that has not been concluded, and the instance that holds the previous data. */
+  readonly exchange?: { readonly name: string; readonly keptOn?: string };
+}
+
+export type RolloutStep =
+  | { readonly do: "nothing" }
+  | { readonly do: "wait"; readonly waitsFor: string; readonly byPerson?: true; readonly isWindow?: true }
+  /** Only pools that need user action remain, so other work may proceed. */
+  | { readonly do: "pause"; readonly waitsFor: string }
+  | { readonly do: "restart"; readonly instance: ObservedInstance; readonly why: string }
+  | { readonly do: "handOver"; readonly from: ObservedInstance; readonly why: string };
+
+const wait = (waitsFor: string): RolloutStep => ({ do: "wait", waitsFor });
+
+/** Called in every reconciliation. No state is kept between calls. */
+export function decideRolloutStep(input: RolloutInput): RolloutStep {
+  const { members, strategy } = input;
+  const restarts = planRollingRestart(members.all, members.leader?.name);
+  const all = [...restarts.outdated.keys()];
+  if (all.length === 0) return { do: "nothing" };
+  const due = selectRestartableInstances(all, strategy);
+  if (due.length === 0) return wait(`the pods of ${joinNames(all)} to be deleted manually`);
+  const blocked = due.filter(isMemberPodBlocked);
+  // A blocked voter is never skipped, because a source must not run a newer version than its replicas.
+  const first = blocked.find(({ kind }) => kind !== "learner");
+  if (first) return wait(first.target?.blockedBy ?? "");
+  const candidates = due.filter((instance) => !blocked.includes(instance));
+  return candidates.length > 0
+    ? decideNext(candidates, restarts, input)
+    : { do: "pause", waitsFor: blocked[0]?.target?.blockedBy ?? "" };
+}
+
+/** `candidates` holds at least one instance that may be restarted. */
+function decideNext(
+  candidates: readonly ObservedInstance[],
+  restarts: RollingRestartPlan,
+  input: RolloutInput,
+): RolloutStep {
+  const { outdated, steps } = restarts;
+  const { members, busy, settling, exchange } = input;
+  const findRestartBlocker = (instance: ObservedInstance) =>
+    findPodDeletionBlocker(instance, members, exchange);
+  if (settling !== undefined) return wait(settling);
+  const unsettled = candidates.find(({ target }) => target?.settled !== true);
+  if (unsettled) return wait(`Kubernetes to observe the new pod template of ${unsettled.name}`);
+  // Replacing a pod that is not running is harmless. This lets a spec change fix a nonexistent image.
+  const stuck = candidates.find(
+    (one) =>
+      one.pod?.trouble &&
+      !one.pod.terminating &&
+      one.member === undefined &&
+      findRestartBlocker(one) === undefined,
+  );
+  if (stuck) return restart(stuck);
+  if (busy !== undefined) return wait(busy);
+  const requested = findImmediateRestart(candidates, restarts, members);
+  if (requested)
+    return requested.do === "restart" ? restart(requested.instance) : handOver(requested.instance);
+  const { broken, waitsFor: unready } = assessHealth(candidates, members);
+  if (broken) return restart(broken);
+  if (unready !== undefined) return wait(unready);
+  const next = steps.find(({ instance }) => candidates.includes(instance));
+  if (!next || !members.leader) return wait("a primary");
+  const blocked = findRolloutDelay(next, { members, outdated }, input.pace ?? NO_ROLLOUT_PACING);
+  if (blocked) return { do: "wait", ...blocked };
+  return next.do === "switchover" ? handOver(next.instance) : restart(next.instance);
+
+  function restart(instance: ObservedInstance): RolloutStep {
+    const waitsFor = findRestartBlocker(instance);
+    if (waitsFor !== undefined) return wait(waitsFor);
+    return { do: "restart", instance, why: outdated.get(instance) ?? "" };
+  }
+  function handOver(from: ObservedInstance): RolloutStep {
+    return { do: "handOver", from, why: outdated.get(from) ?? "" };
+  }
+}
+
+/** Finds the unready instances to wait for, or a `broken` instance whose pod may be replaced regardless. */
+function assessHealth(
+  candidates: readonly ObservedInstance[],
+  members: ClusterMembers,
+): { readonly broken?: ObservedInstance; readonly waitsFor?: string } {
+  const broken = candidates.find(isBroken);
+  const unready = members.all.filter(shouldWaitForMember).flatMap((instance) => {
+    if (instance === broken) return [];
+    const why =
+      members.findHealthProblem(instance) ??
+      (candidates.includes(instance) ? undefined : describeSidecarProblem(instance));
+    return why === undefined ? [] : [`${instance.name} to become ready (${why}${suggestRebuild(instance)})`];
+  });
+  // The broken instance's agent still votes. While another member is down, the primary may depend on that
+  // vote.
+  if (broken && (unready.length === 0 || !members.leader || members.canTolerateLossOf(broken)))
+    return { broken };
+  return unready.length > 0 ? { waitsFor: unready.join(" and ") } : {};
+}
+
+/**
+ * A sidecar that fails in an updated pod would also fail in the others, so it halts the rollout. Outdated
+ * pods are not checked, because their restart may fix the sidecar.
+ */
+const describeSidecarProblem = ({ pod }: ObservedInstance): string | undefined =>
+  pod?.trouble && formatPodProblem(pod.trouble);
+
+/** Matches MySQL's own error for a data directory that a newer series has opened. */
+const suggestRebuild = ({ name, member }: ObservedInstance): string =>
+  /server downgrade/.test(member?.cause ?? "")
+    ? `. To rebuild it, run: kubectl porpoise rebuild ${name}`
+    : "";
+
+/** Whether mysqld exits during startup. Such a pod is replaced, so that a spec change can fix it. */
+const isBroken = ({ pod, member }: ObservedInstance): boolean =>
+  pod?.terminating === false && member?.cause !== undefined && !member.ready && member.mysqld !== "running";
+
+const joinNames = (instances: readonly ObservedInstance[]): string =>
+  instances.map(({ name }) => name).join(", ");

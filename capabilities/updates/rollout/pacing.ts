@@ -1,0 +1,103 @@
+/**
+ * Applies the pacing settings in spec.update: the number of canaries, how long an instance must be ready
+ * before the next restart, and whether the switchover is manual. A restart that was requested through a
+ * MySQLOperation or kubectl is already approved, so only `settle` applies to it. Pure.
+ */
+import { formatDuration } from "../../../api/kinds/duration";
+import { describeDirtyPageWait } from "../../core/cluster/cleanShutdown";
+import { shouldWaitForMember } from "../../core/run/podBlockers";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import type { ClusterMembers } from "../../core/cluster/members/members";
+import type { RollingRestartPlan } from "../../core/run/restarts";
+
+export interface RolloutPacing {
+  /** The number of instances to update before pausing. 0 disables the pause. */
+  readonly canary: number;
+  readonly settleMs: number;
+  readonly primary: "switchover" | "manual";
+  /** When the current change was first observed (RFC 3339). Absent until that is stored in the status. */
+  readonly since?: string;
+  /**
+   * A `waitsFor` phrase for the next maintenance window. Set only if restarts need a window and none is open.
+   */
+  readonly window?: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly now: number;
+}
+
+export const NO_ROLLOUT_PACING: RolloutPacing = { canary: 0, settleMs: 0, primary: "switchover", now: 0 };
+
+/** Why the next step is delayed. `byPerson` means that only user action ends the delay. */
+export interface RolloutDelay {
+  readonly waitsFor: string;
+  readonly byPerson?: true;
+  readonly isWindow?: true;
+}
+
+type PlannedStep = RollingRestartPlan["steps"][number];
+
+/** Called when every member is ready. Returns undefined if the step may proceed. */
+export function findRolloutDelay(
+  next: PlannedStep,
+  {
+    members,
+    outdated,
+  }: { readonly members: ClusterMembers; readonly outdated: RollingRestartPlan["outdated"] },
+  pace: RolloutPacing,
+): RolloutDelay | undefined {
+  const { all } = members;
+  const dirty = next.do === "restart" ? describeDirtyPageWait(next.instance) : undefined;
+  if (dirty !== undefined) return { waitsFor: dirty };
+  const unsettled = all
+    .filter(shouldWaitForMember)
+    .find((one) => measureReadyMs(one, pace.now) < pace.settleMs);
+  if (unsettled)
+    return {
+      waitsFor: `${unsettled.name} to stay ready for ${formatDuration(pace.settleMs)} (update.settle)`,
+    };
+  if (next.instance.target?.restart !== undefined) return undefined;
+  if (pace.window !== undefined) return { waitsFor: pace.window, isWindow: true };
+  return (
+    findCanaryDelay(all, outdated, pace) ??
+    (pace.primary === "manual" ? findManualPrimaryDelay(next, members) : undefined)
+  );
+}
+
+/** Uses the pod's Ready condition. Returns 0 if its time is unknown. */
+function measureReadyMs({ pod }: ObservedInstance, now: number): number {
+  const since = Date.parse(pod?.readySince ?? "");
+  return Number.isNaN(since) ? 0 : now - since;
+}
+
+/**
+ * A canary is any up-to-date pod that was created since the change, including one replaced by a node drain. A
+ * pod that is outdated again after a further change does not count.
+ */
+function findCanaryDelay(
+  all: readonly ObservedInstance[],
+  outdated: RollingRestartPlan["outdated"],
+  { canary, since }: RolloutPacing,
+): RolloutDelay | undefined {
+  if (canary === 0) return undefined;
+  if (since === undefined) return { waitsFor: "the start of the rollout to be recorded" };
+  const canaries = all.filter(
+    (one) => !outdated.has(one) && Date.parse(one.pod?.createdAt ?? "") >= Date.parse(since),
+  );
+  if (canaries.length < canary) return undefined;
+  const names = canaries.map(({ name }) => name).join(", ");
+  const waitsFor = `approval of the canary update on ${names} (set update.canary to 0 to continue, or revert the change)`;
+  return { waitsFor, byPerson: true };
+}
+
+export const describeManualSwitchoverWait = (name: string): string =>
+  `a manual switchover from ${name} (update.primary is manual)`;
+
+/** A single instance cannot switch over, so the user has to delete its pod instead. */
+function findManualPrimaryDelay(
+  { do: action, instance: { name } }: PlannedStep,
+  members: ClusterMembers,
+): RolloutDelay | undefined {
+  if (action === "switchover") return { waitsFor: describeManualSwitchoverWait(name), byPerson: true };
+  if (members.leader?.name !== name) return undefined;
+  return { waitsFor: `the pod of ${name} to be deleted manually (update.primary is manual)`, byPerson: true };
+}

@@ -1,0 +1,129 @@
+/** Executes at most one step of a rolling restart or an agent update per reconciliation. */
+import { resourceNames } from "../../../api/kinds/names";
+import type { ReconcileContext } from "../../core/run/context";
+import { describePendingDisruption } from "../../core/run/pendingEffects";
+import { describeScalingWait } from "../../core/run/status/scaling";
+import { decideRolloutStep, type RolloutStep } from "./decide";
+import { planRollingRestart } from "../../core/run/restarts";
+import { decideAgentUpdateStep, type AgentUpdateStep } from "./agentUpdate";
+import { describeMaintenanceWindowWait } from "../../core/cluster/maintenanceWindow";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { getAgentAddress } from "../../../lib/agentClient/client";
+import type { ObservedClusterState, RolloutProgress } from "../../core/run/observed";
+import { parseDurationMs } from "../../../api/kinds/duration";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import type { RolloutPacing } from "./pacing";
+
+type StepResult = Pick<RolloutProgress, "waitsFor" | "restarted" | "byPerson" | "isWindow"> & {
+  readonly isPaused?: boolean;
+};
+
+export async function reconcileRollout(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const outdated = [...planRollingRestart(context.members.all).outdated].map(([{ name }, why]) => ({
+    name,
+    why,
+  }));
+  const byHand = context.cluster.spec.update.strategy === "onDelete";
+  const restartResult = await restartNext(context);
+  const result =
+    restartResult === undefined || restartResult.isPaused
+      ? ((await updateNextAgent(context)) ?? restartResult)
+      : restartResult;
+  const { waitsFor, restarted, byPerson, isWindow } = result ?? {};
+  const pauseFlags = { ...(byPerson && { byPerson }), ...(isWindow && { isWindow }) };
+  const since = outdated.length > 0 && {
+    since: getRolloutStart(context.cluster) ?? formatRfc3339(context.now),
+  };
+  return { rollout: { outdated, byHand, waitsFor, restarted, ...pauseFlags, ...since } };
+}
+
+/** Returns when the current change was first observed, according to the status. */
+const getRolloutStart = ({ status }: ReconcileContext["cluster"]): string | undefined =>
+  status?.rollout?.since;
+
+const toWaitResult = ({
+  do: _,
+  ...rest
+}: Extract<RolloutStep | AgentUpdateStep, { readonly do: "wait" }>): StepResult => rest;
+
+function readPacing({ cluster, now }: ReconcileContext): RolloutPacing {
+  const { canary, settle, primary } = cluster.spec.update;
+  const since = getRolloutStart(cluster);
+  const own = { canary, primary, settleMs: parseDurationMs(settle), now: now.getTime() };
+  const window =
+    cluster.spec.maintenance?.restarts === "window" ? describeMaintenanceWindowWait(cluster, now) : undefined;
+  return { ...own, ...(since !== undefined && { since }), ...(window !== undefined && { window }) };
+}
+
+/** Returns undefined if no restart is pending. */
+async function restartNext(context: ReconcileContext): Promise<StepResult | undefined> {
+  const { cluster, members, observed } = context;
+  const { strategy } = cluster.spec.update;
+  const { exchange } = observed;
+  const blockers = { busy: describeScalingWait(context), settling: describePendingDisruption(context) };
+  const step = decideRolloutStep({ members, strategy, exchange, pace: readPacing(context), ...blockers });
+  switch (step.do) {
+    case "nothing":
+      return undefined;
+    case "wait":
+      return toWaitResult(step);
+    case "pause":
+      return { waitsFor: step.waitsFor, isPaused: true };
+    case "handOver":
+      return { waitsFor: await requestSwitchover(context, step.from) };
+    case "restart": {
+      const { name, pod } = step.instance;
+      const ref = {
+        apiVersion: "v1",
+        kind: "Pod",
+        namespace: context.namespace,
+        name: resourceNames.pod(name),
+      };
+      // On SIGTERM, the agent transfers leadership if it has it, and then stops mysqld.
+      await context.kube.delete(ref, pod?.uid);
+      return { restarted: { name, why: step.why } };
+    }
+  }
+}
+
+/** Returns what the rollout waits for next. */
+async function requestSwitchover(context: ReconcileContext, from: ObservedInstance): Promise<string> {
+  const { credentials } = context.observed;
+  const address = getAgentAddress(context, from);
+  if (!credentials || !address) return `${from.name} to respond`;
+  const reason = "rolling restart";
+  const answer = await context.agents
+    .transfer(address, credentials, { reason, spare: true })
+    .catch(getErrorMessage);
+  if (typeof answer === "string") return `${from.name} to switch over: ${answer}`;
+  return answer.accepted ? `${from.name} to switch over` : `${from.name} to switch over: ${answer.reason}`;
+}
+
+const isAgentUpdateDue = ({ cluster, observed, now }: ReconcileContext): boolean =>
+  observed.needsCurrentAgents ??
+  (cluster.spec.update.agent === "window" && describeMaintenanceWindowWait(cluster, now) === undefined);
+
+async function updateNextAgent(context: ReconcileContext): Promise<StepResult | undefined> {
+  const { cluster, members, bundle, bundleSentAtByPod, observed } = context;
+  const { credentials } = observed;
+  if (describeScalingWait(context) !== undefined || !bundle || !credentials) return undefined;
+  const { primary } = cluster.spec.update;
+  const policy = isAgentUpdateDue(context) ? "now" : cluster.spec.update.agent;
+  const now = context.now.getTime();
+  const own = { members, sha256: bundle.sha256, policy, primary, sent: bundleSentAtByPod, now };
+  const step = decideAgentUpdateStep({ ...own, settling: describePendingDisruption(context) });
+  if (step.do === "nothing") return undefined;
+  if (step.do === "wait") return toWaitResult(step);
+  const { name, pod } = step.instance;
+  const address = getAgentAddress(context, step.instance);
+  if (!address) return undefined;
+  bundleSentAtByPod.set(pod?.uid ?? "", now);
+  const answer = await context.agents.upgradeAgent(address, credentials, bundle).catch(getErrorMessage);
+  return {
+    waitsFor:
+      typeof answer === "string"
+        ? `${name} to accept the agent update: ${answer}`
+        : `${name} to start its updated agent`,
+  };
+}

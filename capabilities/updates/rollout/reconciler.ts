@@ -1,0 +1,47 @@
+/** Performs rolling restarts and agent updates, one step per reconciliation. */
+import type { Reconciler } from "../../core/run/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import type { ObservedClusterState } from "../../core/run/observed";
+import type { ClusterStatus } from "../../core/run/status/facts";
+import { reconcileRollout } from "./reconcile";
+
+/** Runs late, when the state of the members and any membership change are known. */
+export const rolloutReconciler: Reconciler = {
+  name: "rollout",
+  rights: [
+    { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "delete"], why: "restarts pods one at a time" },
+  ],
+  only: "running",
+  reconcile: reconcileRollout,
+  status: ({ observed }) => ({ rollout: buildRolloutStatus(observed) }),
+  events({ observed }) {
+    const { restarted } = observed.rollout ?? {};
+    return restarted
+      ? [{ reason: "Restarted", message: `Restarting ${restarted.name}: ${restarted.why}.` }]
+      : [];
+  },
+  comeAgainMs(after, observed) {
+    const { waitsFor, byHand, byPerson, isWindow } = observed.rollout ?? {};
+    const isRenewing = waitsFor !== undefined && !byHand && !byPerson && !isWindow;
+    return after.phase === "Ready" && isRenewing ? REQUEUE_DEGRADED_MS : undefined;
+  },
+};
+
+/** Reports how many instances are up to date, and what the next restart or agent update is waiting for. */
+function buildRolloutStatus({
+  instances = [],
+  rollout: found,
+}: Partial<ObservedClusterState>): ClusterStatus["rollout"] {
+  const wanted = instances.filter((one) => one.wanted);
+  const revision = wanted[0]?.target?.revision;
+  if (revision === undefined || !found) return undefined;
+  const total = wanted.length;
+  const { outdated, waitsFor, since } = found;
+  return {
+    revision,
+    updated: total - outdated.length,
+    total,
+    ...(since !== undefined && { since }),
+    ...(waitsFor !== undefined && { waitingFor: waitsFor.slice(0, 500) }),
+  };
+}

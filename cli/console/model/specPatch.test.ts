@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { formatOptionLines, buildSpecPatch } from "./specPatch";
+
+test("the spec patch omits fields that the user did not change", () => {
+  expect(buildSpecPatch({})).toBeUndefined();
+  expect(buildSpecPatch({ instances: "5", memory: "" })).toEqual({ instances: 5 });
+  expect(buildSpecPatch({ storage: "20Gi", memory: "4Gi" })).toEqual({
+    storage: { size: "20Gi" },
+    resources: { requests: { memory: "4Gi" }, limits: { memory: "4Gi" } },
+  });
+});
+
+test("the spec patch sets changed MySQL options and removes deleted ones", () => {
+  const configBefore = formatOptionLines({ max_connections: 500, sql_mode: "ANSI", event_scheduler: false });
+  expect(configBefore).toBe("max_connections = 500\nsql_mode = ANSI\nevent_scheduler = false");
+  const config = "max_connections=800\n\n  event_scheduler = true\nsort_buffer_size = 2M";
+  expect(buildSpecPatch({ configBefore, config })).toEqual({
+    config: { sql_mode: null, max_connections: 800, event_scheduler: true, sort_buffer_size: "2M" },
+  });
+  expect(buildSpecPatch({ configBefore, config: `${configBefore}\n` })).toBeUndefined();
+});
+
+test("an invalid form field is rejected with its value", () => {
+  expect(() => buildSpecPatch({ instances: "many" })).toThrow(
+    'Instances must be a positive integer; got "many"',
+  );
+  expect(() => buildSpecPatch({ config: "max_connections" })).toThrow("name = value; got max_connections");
+});

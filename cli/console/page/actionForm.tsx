@@ -1,0 +1,180 @@
+/** Shows a form next to a preview of its effect: the YAML and the change plan from a dry run. */
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import type { AppliedResourceRef, DryRunResponse, ConsoleActionRequest } from "../model/actions";
+import type { FormValues, FormState } from "./fields";
+import { MainContent, NoticeBanner, ErrorBanner } from "./components";
+import { buildRouteLink } from "./routes";
+import { callConsoleApi, type ConsoleRequestError } from "./client";
+
+/** The delay between the last keystroke and the dry run. */
+const DEBOUNCE_MS = 350;
+
+export const createActionRequestBuilder =
+  ({ metadata: { namespace, name } }: MySQLCluster, task: string) =>
+  (fields: FormValues): ConsoleActionRequest => ({ task, namespace, name, fields });
+
+interface DryRunState {
+  readonly dryRun?: DryRunResponse;
+  readonly error?: ConsoleRequestError;
+  /** The serialised request that this result belongs to. */
+  readonly text: string;
+}
+
+function useDryRun(wish: ConsoleActionRequest): DryRunState & { readonly isFresh: boolean } {
+  const text = JSON.stringify(wish);
+  const [tried, setTried] = useState<DryRunState>({ text: "" });
+  useEffect(() => {
+    let isCancelled = false;
+    const timer = setTimeout(() => {
+      callConsoleApi<DryRunResponse>("try", JSON.parse(text) as ConsoleActionRequest).then(
+        (dryRun) => !isCancelled && setTried({ dryRun, text }),
+        (error: ConsoleRequestError) => !isCancelled && setTried({ error, text }),
+      );
+    }, DEBOUNCE_MS);
+    return () => {
+      isCancelled = true;
+      clearTimeout(timer);
+    };
+  }, [text]);
+  return { ...tried, isFresh: tried.text === text };
+}
+
+export interface ActionFormProps {
+  readonly title: string;
+  /** The label of the submit button. */
+  readonly verb: string;
+  readonly about: string;
+  readonly back: string;
+  readonly first?: FormValues;
+  readonly wish: (fields: FormValues) => ConsoleActionRequest;
+  /** Returns the link to open after submission. Defaults to the action's progress page. */
+  readonly next?: (done: AppliedResourceRef) => string;
+  readonly children: (filled: FormState) => ComponentChildren;
+}
+
+export function ActionFormPage({
+  title,
+  verb,
+  about,
+  back,
+  first = {},
+  wish,
+  next,
+  children,
+}: ActionFormProps): JSX.Element {
+  const [fields, setFields] = useState<FormValues>(first);
+  const [failure, setFailure] = useState<ConsoleRequestError>();
+  const [isBusy, setBusy] = useState(false);
+  const set = (name: string, value: string): void => {
+    setFailure(undefined);
+    setFields((before) => ({ ...before, [name]: value }));
+  };
+  const request = wish(fields);
+  const { dryRun, error, isFresh } = useDryRun(request);
+  const canSubmit = isFresh && dryRun !== undefined && isAccepted(dryRun) && !isBusy;
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    if (!canSubmit) return;
+    setBusy(true);
+    try {
+      const done = await callConsoleApi<AppliedResourceRef>("do", request);
+      const { kind, namespace, name } = done;
+      location.hash = next?.(done) ?? buildRouteLink("cluster", namespace, request.name, "act", kind, name);
+    } catch (error) {
+      setFailure(error as ConsoleRequestError);
+      setBusy(false);
+    }
+  };
+  return (
+    <MainContent class="task">
+      <nav class="crumbs" aria-label="Breadcrumb">
+        <a href="#/">Clusters</a>
+        {back !== "#/" && <a href={back}>{request.name}</a>}
+      </nav>
+      <h1>{title}</h1>
+      <p class="about">{about}</p>
+      <form class="halves" onSubmit={(event) => void submit(event)}>
+        <div class="asked">{children({ fields, set })}</div>
+        <Preview dryRun={dryRun} error={error} isFresh={isFresh} />
+        <div class="end">
+          <div class="tasks">
+            <button type="submit" class="strong" disabled={!canSubmit}>
+              {isBusy ? "Submitting…" : verb}
+            </button>
+            <a class="button" href={back}>
+              Back
+            </a>
+          </div>
+          <ErrorBanner error={failure} />
+        </div>
+      </form>
+    </MainContent>
+  );
+}
+
+const isAccepted = ({ lacks, refused }: DryRunResponse): boolean =>
+  lacks === undefined && refused === undefined;
+
+function Preview({
+  dryRun,
+  error,
+  isFresh,
+}: Omit<DryRunState, "text"> & { readonly isFresh: boolean }): JSX.Element {
+  return (
+    <aside class={`preview ${isFresh ? "" : "stale"}`} aria-busy={!isFresh}>
+      <h2>Change plan</h2>
+      <div aria-live="polite">
+        {error && <NoticeBanner>{error.message}</NoticeBanner>}
+        {dryRun?.refused !== undefined && <NoticeBanner tone="bad">{dryRun.refused}</NoticeBanner>}
+        {dryRun?.lacks !== undefined && <NoticeBanner>{dryRun.lacks}</NoticeBanner>}
+        {dryRun && isAccepted(dryRun) && <AdmissionWarningList lines={dryRun.says} />}
+        {!dryRun && !error && <p class="quiet">Validating…</p>}
+      </div>
+      {dryRun && dryRun.yaml !== "" && (
+        <>
+          <header class="section-head">
+            <h2>YAML</h2>
+            <button
+              type="button"
+              class="small"
+              onClick={() => void navigator.clipboard.writeText(dryRun.yaml)}
+            >
+              Copy
+            </button>
+          </header>
+          {/* A scrollable element must be focusable with the keyboard. */}
+          <pre tabIndex={0} aria-label="YAML">
+            {dryRun.yaml}
+          </pre>
+        </>
+      )}
+    </aside>
+  );
+}
+
+/** Lists the "plan: …" and "advice: …" warnings. A line that starts with "…" continues the previous one. */
+export function AdmissionWarningList({ lines }: { readonly lines: readonly string[] }): JSX.Element {
+  const all = lines.reduce<readonly string[]>(
+    (before, line) =>
+      line.startsWith("… ")
+        ? [...before.slice(0, -1), `${before.at(-1) ?? ""}${line.slice(1)}`]
+        : [...before, line],
+    [],
+  );
+  if (all.length === 0) return <p class="quiet">Validation passed with no warnings.</p>;
+  return (
+    <ul class="says">
+      {all.map((line) => {
+        const [, sort = "", text = line] = /^(plan|advice): (.*)$/s.exec(line) ?? [];
+        return (
+          <li key={line} class={sort}>
+            {sort === "advice" && <strong>Warning: </strong>}
+            {text}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

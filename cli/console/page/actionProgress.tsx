@@ -1,0 +1,73 @@
+/** Shows the progress of an action and the buttons to cancel, accept or revert it. */
+import type { JSX } from "preact";
+import { formatAge } from "../../plugin/framework/times";
+import type { ActionProgressResponse } from "../model/actions";
+import { FOLLOW_UP_FORMS } from "./followUp";
+import { StatusDot, MainContent, ErrorBanner, LoadingIndicator } from "./components";
+import { buildRouteLink, type ConsoleRoute } from "./routes";
+import { buildQueryString, usePolling } from "./client";
+
+export function ActionProgressPage({ route }: { readonly route: ConsoleRoute }): JSX.Element {
+  const { namespace, more } = route;
+  const [kind = "", name = ""] = more;
+  const { data, error } = usePolling<ActionProgressResponse>(
+    `act?${buildQueryString({ kind, namespace, name })}`,
+    1_000,
+  );
+  const cluster = data?.cluster ?? route.name;
+  return (
+    <MainContent class="act">
+      <nav class="crumbs" aria-label="Breadcrumb">
+        <a href="#/">Clusters</a>
+        <a href={buildRouteLink("cluster", namespace, cluster)}>{cluster}</a>
+      </nav>
+      <h1>{name}</h1>
+      <ErrorBanner error={error} />
+      {!data && !error && <LoadingIndicator />}
+      {data && <Progress data={data} namespace={namespace} />}
+    </MainContent>
+  );
+}
+
+function Progress({
+  data,
+  namespace,
+}: {
+  readonly data: ActionProgressResponse;
+  readonly namespace: string;
+}): JSX.Element {
+  const { step, detail, end, since, nowMs, yaml, can, kind, name, cluster } = data;
+  const tone = end ? (end.isGood ? "good" : "bad") : "busy";
+  return (
+    <>
+      <div class="progress" role="status">
+        <p class="phase">
+          <StatusDot tone={tone} />
+          <strong>{end ? (end.isGood ? "Done" : "Failed") : "In progress"}</strong>
+          <span class="dim">started {formatAge(since, nowMs) ?? "?"} ago</span>
+        </p>
+        <p>{end?.result ?? step}</p>
+        {can.includes("accept") && <p>Check the restored data, then accept or revert the restore.</p>}
+        <p class="detail">{detail}</p>
+      </div>
+      <div class="tasks">
+        {can.map((task) => (
+          <a
+            key={task}
+            class="button"
+            href={buildRouteLink("cluster", namespace, cluster, "act", kind, name, task)}
+          >
+            {FOLLOW_UP_FORMS[task].title}
+          </a>
+        ))}
+        <a class="button" href={buildRouteLink("cluster", namespace, cluster)}>
+          Go to {cluster}
+        </a>
+      </div>
+      <details>
+        <summary>{kind} as YAML</summary>
+        <pre tabIndex={0}>{yaml}</pre>
+      </details>
+    </>
+  );
+}

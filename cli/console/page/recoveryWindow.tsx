@@ -1,0 +1,86 @@
+/** Shows the recovery window as a slider on which the user selects a point in time. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { formatShortDuration } from "../../plugin/framework/times";
+import { buildRecoveryWindow, findNearestRestorableTime, type RecoveryWindow } from "../model/recoveryWindow";
+import type { ClusterDetailsResponse } from "../model/wire";
+import { formatLocalTime, NoticeBanner } from "./components";
+import { buildClusterPageLink } from "./routes";
+import { buildQueryString } from "./client";
+
+export function RecoveryWindowPicker({ facts }: { readonly facts: ClusterDetailsResponse }): JSX.Element {
+  const range = buildRecoveryWindow(facts);
+  if ("hidden" in facts.backups && !range)
+    return <NoticeBanner>Backups: {facts.backups.hidden}.</NoticeBanner>;
+  if (!range)
+    return (
+      <p class="quiet">
+        There is no backup yet. <a href={buildClusterPageLink(facts.cluster, "backup")}>Take a backup</a>
+      </p>
+    );
+  return <Bar facts={facts} range={range} />;
+}
+
+const formatPercent = (share: number): string => `${(share * 100).toFixed(2)}%`;
+
+function Bar({
+  facts,
+  range,
+}: {
+  readonly facts: ClusterDetailsResponse;
+  readonly range: RecoveryWindow;
+}): JSX.Element {
+  const { startMs, endMs, reach, backups } = range;
+  const [wantedMs, setWanted] = useState<number>();
+  const pickedMs = findNearestRestorableTime(range, wantedMs ?? reach?.toMs ?? endMs);
+  const at = (ms: number): number => Math.min(1, Math.max(0, (ms - startMs) / (endMs - startMs)));
+  const label = formatLocalTime(pickedMs, { timeStyle: "medium" });
+  const selectedBackup = reach ? undefined : backups.find(({ atMs }) => atMs === pickedMs);
+  const point: Readonly<Record<string, string>> = selectedBackup
+    ? { backup: selectedBackup.name }
+    : { at: new Date(pickedMs).toISOString() };
+  const link = `${buildClusterPageLink(facts.cluster, "restore")}?${buildQueryString(point)}`;
+  return (
+    <div class="restorable">
+      <div class="bar">
+        {reach && (
+          <div
+            class="reach"
+            style={{
+              left: formatPercent(at(reach.fromMs)),
+              width: formatPercent(at(reach.toMs) - at(reach.fromMs)),
+            }}
+          />
+        )}
+        {backups.map((one) => (
+          <span
+            key={one.name}
+            class="tick"
+            style={{ left: formatPercent(one.at) }}
+            title={`${one.name}, ${formatLocalTime(one.atMs)}`}
+          />
+        ))}
+        <input
+          type="range"
+          aria-label="Point in time to restore"
+          aria-valuetext={label}
+          {...{ min: startMs, max: endMs, step: 60_000, value: pickedMs }}
+          onInput={({ currentTarget }) => setWanted(Number(currentTarget.value))}
+        />
+      </div>
+      <p class="scale">
+        <span>{formatLocalTime(startMs)}</span>
+        <span>now</span>
+      </p>
+      <div class="picked">
+        <p>
+          <strong>{label}</strong>
+          <span>{formatShortDuration(facts.nowMs - pickedMs)} ago</span>
+        </p>
+        <a class="button" href={link}>
+          Restore to this time
+        </a>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,63 @@
+/**
+ * Shows the most expensive queries. They load only on request, because each load runs a process in the pod.
+ */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { formatQueryTime, formatStatisticsPeriod, formatInteger } from "../../plugin/top/statistics";
+import type { TopQueriesResponse } from "../model/wire";
+import { PageSection, ErrorBanner } from "./components";
+import { callConsoleApi, buildQueryString, type ConsoleRequestError } from "./client";
+
+export function TopQueriesSection({ cluster }: { readonly cluster: MySQLCluster }): JSX.Element {
+  const { namespace = "", name } = cluster.metadata;
+  const [data, setData] = useState<TopQueriesResponse>();
+  const [error, setError] = useState<ConsoleRequestError>();
+  const [isLoading, setLoading] = useState(false);
+  const load = async (): Promise<void> => {
+    setLoading(true);
+    try {
+      setData(
+        await callConsoleApi<TopQueriesResponse>(`statements?${buildQueryString({ namespace, name })}`),
+      );
+      setError(undefined);
+    } catch (error) {
+      setError(error as ConsoleRequestError);
+    }
+    setLoading(false);
+  };
+  return (
+    <PageSection
+      title="Most expensive queries"
+      aside={data && `on the primary, in the last ${formatStatisticsPeriod(data.since, data.nowMs)}`}
+    >
+      <ErrorBanner error={error} />
+      {data && <QueryList data={data} />}
+      <p>
+        <button type="button" disabled={isLoading} onClick={() => void load()}>
+          {isLoading ? "Loading…" : data ? "Refresh" : "Load queries"}
+        </button>
+      </p>
+    </PageSection>
+  );
+}
+
+function QueryList({ data: { statements, seconds } }: { readonly data: TopQueriesResponse }): JSX.Element {
+  if (statements.length === 0) return <p class="dim">No queries were recorded.</p>;
+  return (
+    <ol class="statements">
+      {statements.map((one) => (
+        <li key={`${one.digest} ${one.database}`}>
+          <code>{one.text}</code>
+          <p class="dim">
+            {Math.round((100 * one.seconds) / Math.max(seconds, one.seconds, 1e-9))}% of total time:{" "}
+            {formatInteger(one.count)} {one.count === 1 ? "call" : "calls"}, average{" "}
+            {formatQueryTime(one.seconds / one.count)}, rows examined per call:{" "}
+            {formatInteger(one.rowsExamined / one.count)}
+            {one.errors > 0 && `, errors: ${formatInteger(one.errors)}`}
+          </p>
+        </li>
+      ))}
+    </ol>
+  );
+}

@@ -1,0 +1,134 @@
+/** Turns a form submission into the same resource that the equivalent plugin command creates. */
+import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
+import { MYSQLOPERATION_KIND } from "../../../api/kinds/mysqloperation";
+import { MYSQLRESTORE_KIND } from "../../../api/kinds/mysqlrestore";
+import { API_VERSION } from "../../../api/kinds/names";
+import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
+import { buildBackupResource, checkBackupStoreExists } from "../../plugin/actions/backups";
+import { buildOperationResource } from "../../plugin/actions/operations";
+import {
+  buildClusterFromAnswers,
+  CREATE_CLUSTER_PROMPTS,
+  type CreateClusterAnswers,
+  type CreateClusterField,
+} from "../../plugin/create/cluster";
+import { createUsageError } from "../../plugin/framework/errors";
+import { selectBaseBackup, type PointInTimeTarget } from "../../plugin/restore/backups";
+import { buildRestoredCluster, buildInPlaceRestore } from "../../plugin/restore/objects";
+import { buildSpecPatch } from "../model/specPatch";
+import { CONSOLE_ACTIONS, type ConsoleActionRequest } from "../model/actions";
+import { getRequestedCluster, type ConsoleDependencies } from "./readHandlers";
+
+export type ResourceCreateOrPatch =
+  | { readonly object: KubeObject }
+  /** A merge patch for an existing object. */
+  | { readonly ref: KubeObjectRef; readonly change: object };
+
+/** @throws CliError if the body is not a valid request */
+export function parseActionRequest(body: unknown): ConsoleActionRequest {
+  const { task, namespace, name, fields } = (body ?? {}) as Partial<ConsoleActionRequest>;
+  const isText = (value: unknown): value is string => typeof value === "string";
+  const texts = Object.values(fields ?? {});
+  if (!isText(task) || !isText(namespace) || !isText(name) || !texts.every(isText))
+    throw createUsageError("invalid request: task, namespace, name and all fields must be strings");
+  if (!(CONSOLE_ACTIONS as readonly string[]).includes(task)) throw createUsageError(`unknown task ${task}`);
+  return { task, namespace, name, fields: fields ?? {} };
+}
+
+/** @throws CliError if a field is invalid or the cluster does not exist */
+export async function buildResourceChange(
+  dependencies: ConsoleDependencies,
+  { task, namespace, name, fields }: ConsoleActionRequest,
+): Promise<ResourceCreateOrPatch> {
+  const buildRef = (kind: string): KubeObjectRef => ({ apiVersion: API_VERSION, kind, namespace, name });
+  if (task === "create")
+    return {
+      object: buildClusterFromAnswers(
+        readClusterAnswers(name, fields),
+        namespace,
+        readField(fields, "storageClass"),
+      ),
+    };
+  if (task === "cancel") return { ref: buildRef(MYSQLOPERATION_KIND), change: { spec: { cancel: true } } };
+  if (task === "accept" || task === "revert")
+    return { ref: buildRef(MYSQLRESTORE_KIND), change: { spec: { conclude: task } } };
+  if (task === "change") {
+    const spec = buildSpecPatch(fields);
+    if (!spec) throw createUsageError("No changes yet.");
+    return { ref: buildRef(MYSQLCLUSTER_KIND), change: { spec } };
+  }
+  const cluster = await getRequestedCluster(dependencies, new URLSearchParams({ namespace, name }));
+  const nowMs = dependencies.nowMs();
+  if (task === "switchover") {
+    const to = readField(fields, "to");
+    return {
+      object: buildOperationResource(
+        cluster,
+        { type: "switchover", ...(to && { switchover: { to } }) },
+        nowMs,
+      ),
+    };
+  }
+  if (task === "backup") {
+    const problem = checkBackupStoreExists(cluster, readField(fields, "store"));
+    if (problem !== undefined) throw createUsageError(problem);
+    return { object: buildBackupResource(cluster, readBackupOptions(fields), nowMs) };
+  }
+  const origin = await resolveRestoreSource(dependencies, cluster, fields);
+  const into = readField(fields, "into");
+  if (fields["where"] !== "here") {
+    if (into === undefined) throw createUsageError("Enter a name for the new cluster.");
+    return { object: buildRestoredCluster(cluster, into, origin) };
+  }
+  if (fields["confirm"] !== name)
+    throw createUsageError(`Type ${name} to confirm that its data will be replaced.`);
+  return {
+    object: buildInPlaceRestore(cluster, { ...origin, databases: splitNames(fields["databases"]) }, nowMs),
+  };
+}
+
+/** Returns undefined if the field is empty. */
+const readField = (fields: ConsoleActionRequest["fields"], name: string): string | undefined =>
+  fields[name]?.trim() || undefined;
+
+const splitNames = (text = ""): string[] => text.split(/[\s,]+/).filter((name) => name !== "");
+
+function readClusterAnswers(name: string, fields: ConsoleActionRequest["fields"]): CreateClusterAnswers {
+  if (name === "") throw createUsageError("Enter a name for the cluster.");
+  const questions = Object.keys(CREATE_CLUSTER_PROMPTS) as CreateClusterField[];
+  const answers = questions.map((one) => [
+    one,
+    readField(fields, one) ?? CREATE_CLUSTER_PROMPTS[one].defaultValue,
+  ]);
+  return { ...(Object.fromEntries(answers) as CreateClusterAnswers), name };
+}
+
+function readBackupOptions(fields: ConsoleActionRequest["fields"]) {
+  const isSnapshot = fields["method"] === "snapshot";
+  // The form keeps the hidden list of databases after the method is changed.
+  const databases = isSnapshot ? [] : splitNames(fields["databases"]);
+  const [store, expires] = [readField(fields, "store"), readField(fields, "expires")];
+  return {
+    ...(store !== undefined && { store }),
+    ...(isSnapshot && { method: "snapshot" as const }),
+    ...((fields["method"] === "dump" || databases.length > 0) && { method: "dump" as const }),
+    ...(databases.length > 0 && { databases }),
+    ...(expires !== undefined && { expires }),
+  };
+}
+
+async function resolveRestoreSource(
+  dependencies: ConsoleDependencies,
+  cluster: Parameters<typeof selectBaseBackup>[1],
+  fields: ConsoleActionRequest["fields"],
+) {
+  const [backup, time] = [readField(fields, "backup"), readField(fields, "time")];
+  if (backup !== undefined) return { backup, to: undefined };
+  if (time === undefined) throw createUsageError("Choose a point in time or a backup.");
+  const to: PointInTimeTarget = { time };
+  const { namespace } = cluster.metadata;
+  const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;
+  const backups = await dependencies.connection.api.list<MySQLBackup>(kind);
+  return { backup: selectBaseBackup(to, cluster, backups).metadata.name, to };
+}

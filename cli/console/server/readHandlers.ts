@@ -1,0 +1,106 @@
+/** Handlers for the console's read-only API requests. */
+import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
+import type { TopStatementsReport } from "../../../api/wire/statements";
+import { isForbiddenError } from "../../../lib/kube/errors";
+import { CLI_EXIT_CODES, CliError } from "../../plugin/framework/errors";
+import type { KubeconfigConnection } from "../../plugin/framework/command";
+import { fetchRelatedResources, type ResourceListResult } from "../../plugin/status/clusterResources";
+import { sortQueriesByCost } from "../../plugin/top/statistics";
+import type {
+  ClusterDetailsResponse,
+  TopQueriesResponse,
+  LiveClusterMetrics,
+  ClusterListResponse,
+} from "../model/wire";
+import { fetchLiveMetrics } from "./liveMetrics";
+import type { AdmissionWarningCollector } from "./warnings";
+
+const MAX_TOP_QUERIES = 10;
+
+const KIND = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND } as const;
+
+export interface ConsoleDependencies {
+  readonly connection: KubeconfigConnection;
+  /** Collects the admission warnings that `connection` receives. */
+  readonly warnings: AdmissionWarningCollector;
+  /** The namespace given with -n. If set, other namespaces are not listed. */
+  readonly only: string | undefined;
+  nowMs(): number;
+  /**
+   * Reads the query statistics of a cluster's primary.
+   * @throws CliError
+   */
+  fetchStatements(cluster: MySQLCluster): Promise<TopStatementsReport>;
+}
+
+export async function handleClusterList({
+  connection,
+  only,
+  nowMs,
+}: ConsoleDependencies): Promise<ClusterListResponse> {
+  const { api, namespace: home } = connection;
+  const common = { nowMs: nowMs(), home };
+  const list = (namespace: string | undefined) =>
+    api.list<MySQLCluster>({ ...KIND, ...(namespace !== undefined && { namespace }) });
+  const toListing = (clusters: readonly MySQLCluster[]): ResourceListResult<MySQLCluster> => ({
+    all: clusters.map(stripManagedFields),
+  });
+  if (only !== undefined) return { ...common, namespace: only, clusters: toListing(await list(only)) };
+  try {
+    return { ...common, clusters: toListing(await list(undefined)) };
+  } catch (error) {
+    if (!isForbiddenError(error)) throw error;
+  }
+  const narrowed = `You do not have permission to list clusters in all namespaces, so only namespace ${home} is shown. Start the console with -n to select another.`;
+  return { ...common, namespace: home, narrowed, clusters: toListing(await list(home)) };
+}
+
+export async function handleClusterDetails(
+  dependencies: ConsoleDependencies,
+  query: URLSearchParams,
+): Promise<ClusterDetailsResponse> {
+  const found = await getRequestedCluster(dependencies, query);
+  const facts = await fetchRelatedResources(dependencies.connection.api, found, dependencies.nowMs());
+  return { ...facts, cluster: stripManagedFields(found) };
+}
+
+export const handleLiveMetrics = async (
+  dependencies: ConsoleDependencies,
+  query: URLSearchParams,
+): Promise<LiveClusterMetrics> =>
+  fetchLiveMetrics(
+    dependencies.connection.api,
+    await getRequestedCluster(dependencies, query),
+    dependencies.nowMs(),
+  );
+
+export async function handleTopQueries(
+  dependencies: ConsoleDependencies,
+  query: URLSearchParams,
+): Promise<TopQueriesResponse> {
+  const statistics = await dependencies.fetchStatements(await getRequestedCluster(dependencies, query));
+  return {
+    ...statistics,
+    nowMs: dependencies.nowMs(),
+    statements: sortQueriesByCost(statistics.statements, "time").slice(0, MAX_TOP_QUERIES),
+  };
+}
+
+export async function getRequestedCluster(
+  { connection }: ConsoleDependencies,
+  query: URLSearchParams,
+): Promise<MySQLCluster> {
+  const [namespace, name] = [query.get("namespace") ?? "", query.get("name") ?? ""];
+  const found = await connection.api.get<MySQLCluster>({ ...KIND, namespace, name });
+  if (found) return found;
+  throw new CliError(`MySQLCluster ${name} not found in namespace ${namespace}.`, CLI_EXIT_CODES.absent);
+}
+
+/** The page does not need managedFields, which can be larger than the rest of the object. */
+function stripManagedFields(found: MySQLCluster): MySQLCluster {
+  const { managedFields: _, ...metadata } = found.metadata as MySQLCluster["metadata"] & {
+    readonly managedFields?: unknown;
+  };
+  return { ...found, metadata };
+}

@@ -1,0 +1,199 @@
+/**
+ * Checks the policies against a table of flows, using a small model of NetworkPolicy, because the sandbox
+ * does not enforce policies. test/e2e/changes/updates/installGuide.test.ts applies them to a real API server.
+ */
+import { BlockList } from "node:net";
+import { describe, expect, test } from "vitest";
+import { buildClusterLabels } from "../../api/kinds/labels";
+import { OPERATOR_NAMESPACE, OPERATOR_POD_LABELS } from "./manifest";
+import {
+  buildOperatorNetworkPolicies,
+  type NetworkPolicyPeer,
+  type NetworkPolicyRule,
+} from "./networkPolicies";
+import { parseInstallOptions } from "./options";
+
+const NAME = "kubernetes.io/metadata.name";
+
+interface Flow {
+  readonly what: string;
+  readonly pod: keyof typeof OPERATOR_POD_LABELS;
+  readonly way: "ingress" | "egress";
+  readonly port: number;
+  readonly protocol?: "UDP";
+  /** The peer's labels. Absent if the peer is not a pod, such as a node, the API server or the internet. */
+  readonly other?: Readonly<Record<string, string>>;
+  /** The peer's namespace. */
+  readonly namespace?: string;
+  /** The address of a peer that is not a pod. */
+  readonly address?: string;
+}
+
+const mysql = buildClusterLabels("shop", "instance");
+const unrelatedPod = { app: "nginx" };
+
+const ALLOWED: readonly Flow[] = [
+  { what: "webhook calls from the API server", pod: "admission", way: "ingress", port: 3000 },
+  { what: "the kubelet's probes", pod: "watcher", way: "ingress", port: 8081 },
+  { what: "the kubelet's probes", pod: "admission", way: "ingress", port: 8081 },
+  {
+    what: "Prometheus",
+    pod: "watcher",
+    way: "ingress",
+    port: 8081,
+    other: { app: "prometheus" },
+    namespace: "monitoring",
+  },
+  { what: "admission's reads from the API server", pod: "admission", way: "egress", port: 6443 },
+  { what: "API requests through the Service port", pod: "watcher", way: "egress", port: 443 },
+  { what: "the controller's writes to the API server", pod: "watcher", way: "egress", port: 6443 },
+  { what: "DNS over UDP", pod: "watcher", way: "egress", port: 53, protocol: "UDP" },
+  { what: "DNS over TCP", pod: "admission", way: "egress", port: 53 },
+  { what: "OpenShift's DNS, behind its Service", pod: "watcher", way: "egress", port: 5353, protocol: "UDP" },
+];
+
+/** A request from the controller to an agent. */
+const call = (what: string, namespace: string, other = mysql): Flow => ({
+  what,
+  pod: "watcher",
+  way: "egress",
+  port: 9443,
+  other,
+  namespace,
+});
+
+const REFUSED: readonly Flow[] = [
+  {
+    what: "SQL connections from the controller",
+    pod: "watcher",
+    way: "egress",
+    port: 3306,
+    other: mysql,
+    namespace: "retail",
+  },
+  { ...call("requests from admission to agents", "retail"), pod: "admission" },
+  call("the agent port of an unrelated pod", "retail", unrelatedPod),
+  { what: "the agent port outside the cluster", pod: "watcher", way: "egress", port: 9443 },
+  { what: "HTTP to the internet", pod: "watcher", way: "egress", port: 80 },
+  { what: "the nodes' metadata service", pod: "admission", way: "egress", port: 80 },
+  { what: "webhook calls to the controller", pod: "watcher", way: "ingress", port: 3000 },
+  {
+    what: "other ports of the controller",
+    pod: "watcher",
+    way: "ingress",
+    port: 9229,
+    other: unrelatedPod,
+    namespace: "retail",
+  },
+  {
+    what: "requests from agents to the controller",
+    pod: "watcher",
+    way: "ingress",
+    port: 9443,
+    other: mysql,
+    namespace: "retail",
+  },
+];
+
+interface Spec {
+  readonly podSelector: { readonly matchLabels: Readonly<Record<string, string>> };
+  readonly policyTypes: readonly string[];
+  readonly ingress: readonly NetworkPolicyRule[];
+  readonly egress: readonly NetworkPolicyRule[];
+}
+
+const specsFor = (environment: Record<string, string>) =>
+  buildOperatorNetworkPolicies(parseInstallOptions(environment)).map((manifest) => manifest["spec"] as Spec);
+const everywhere = specsFor({});
+const limited = specsFor({ PORPOISE_NAMESPACES: "retail,shop" });
+
+interface Selector {
+  readonly matchLabels?: Readonly<Record<string, string>>;
+  readonly matchExpressions?: readonly {
+    readonly key: string;
+    readonly operator: string;
+    readonly values: readonly string[];
+  }[];
+}
+
+/** Implements the part of label matching that the policies use. An empty selector matches everything. */
+function matches(
+  { matchLabels = {}, matchExpressions = [] }: Selector,
+  labels: Readonly<Record<string, string>>,
+): boolean {
+  expect(matchExpressions.filter(({ operator }) => operator !== "In")).toEqual([]);
+  return (
+    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
+    matchExpressions.every(({ key, values }) => values.includes(labels[key] ?? ""))
+  );
+}
+
+/**
+ * A peer without a namespaceSelector matches pods in the policy's namespace. An ipBlock matches only flows
+ * that have an address.
+ */
+function isPeer({ podSelector, namespaceSelector, ipBlock }: NetworkPolicyPeer, flow: Flow): boolean {
+  const { other, namespace, address } = flow;
+  if (ipBlock !== undefined) {
+    const [network = "", bits = ""] = ipBlock.cidr.split("/");
+    const list = new BlockList();
+    list.addSubnet(network, Number(bits));
+    return address !== undefined && list.check(address);
+  }
+  if (other === undefined || namespace === undefined) return false;
+  const where = namespaceSelector ?? { matchLabels: { [NAME]: OPERATOR_NAMESPACE } };
+  return matches(where, { [NAME]: namespace }) && matches(podSelector ?? {}, other);
+}
+
+/** A flow is allowed if any of the pod's policies has a rule for it, or if the pod has no policy. */
+function isAllowed(flow: Flow, specs: readonly Spec[] = everywhere): boolean {
+  const { pod, way, port, protocol = "TCP" } = flow;
+  const its = specs.filter(({ podSelector }) => matches(podSelector, OPERATOR_POD_LABELS[pod]));
+  if (its.length === 0) return true;
+  return its.some((spec) =>
+    spec[way].some((rule) => {
+      const peers = way === "egress" ? rule.to : rule.from;
+      const isPort = rule.ports.some((one) => one.port === port && one.protocol === protocol);
+      return isPort && (peers === undefined || peers.some((peer) => isPeer(peer, flow)));
+    }),
+  );
+}
+
+describe("the operator's network policies", () => {
+  test.each(ALLOWED)("allow $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(true));
+  test.each(REFUSED)("deny $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(false));
+
+  test("let the controller reach agents only in watched namespaces", () => {
+    const where = ["retail", "shop", "other", OPERATOR_NAMESPACE];
+    const reached = (specs: readonly Spec[]) =>
+      where.filter((namespace) => isAllowed(call("an intent", namespace), specs));
+    expect(reached(everywhere)).toEqual(where);
+    expect(reached(limited)).toEqual(["retail", "shop"]);
+  });
+
+  test("restrict webhooks, but not probes, to the configured API server addresses", () => {
+    const named = specsFor({ PORPOISE_API_SERVER_ADDRESSES: "10.9.0.0/28,10.8.0.1/32" });
+    const asks = (port: number, end: Partial<Flow>) =>
+      isAllowed({ what: "a request", pod: "admission", way: "ingress", port, ...end }, named);
+    expect(["10.9.0.1", "10.8.0.1"].map((address) => asks(3000, { address }))).toEqual([true, true]);
+    expect(asks(3000, { address: "10.9.0.16" })).toBe(false);
+    expect(asks(3000, { other: unrelatedPod, namespace: "retail" })).toBe(false);
+    expect(asks(8081, { address: "192.0.2.1" })).toBe(true);
+  });
+
+  test("keep the default webhook port open for old pods when the port is changed", () => {
+    const moved = specsFor({ PORPOISE_WEBHOOK_PORT: "10250" });
+    const ports = [3000, 10_250, 10_251].map((port) =>
+      isAllowed({ what: "a webhook", pod: "admission", way: "ingress", port }, moved),
+    );
+    expect(ports).toEqual([true, true, false]);
+  });
+
+  test("cover ingress and egress separately for each Deployment", () => {
+    expect(everywhere.map(({ policyTypes }) => policyTypes)).toEqual(Array(2).fill(["Ingress", "Egress"]));
+    expect(everywhere.map(({ podSelector }) => podSelector.matchLabels)).toEqual([
+      OPERATOR_POD_LABELS.admission,
+      OPERATOR_POD_LABELS.watcher,
+    ]);
+  });
+});

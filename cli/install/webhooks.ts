@@ -1,0 +1,65 @@
+/** Configures which requests the API server sends to the webhooks. */
+import {
+  WEBHOOK_API_PATH,
+  OPERATOR_NAMESPACE,
+  WEBHOOK_EXEMPT_NAMESPACES,
+  CONTROLLER_DEPLOYMENT_NAME,
+  type KubernetesManifest,
+} from "./manifest";
+
+interface Webhook {
+  readonly clientConfig: { readonly service: { readonly path: string } };
+  readonly namespaceSelector?: object;
+  readonly matchConditions?: readonly object[];
+}
+
+/**
+ * Exempts requests that would never be rejected, so that they succeed even when no admission pod responds
+ * (failurePolicy is Fail). An object that is being deleted must be able to lose its finalizers or its
+ * deletion protection (capabilities/core/cluster/deletionProtection.ts). The controller must be able to write cluster IDs
+ * and finalizers, and to delete expired records.
+ */
+const MATCH_CONDITIONS = [
+  {
+    name: "not-being-deleted",
+    expression: "request.operation != 'UPDATE' || !has(oldObject.metadata.deletionTimestamp)",
+  },
+  {
+    name: "not-the-controllers-own",
+    expression: `request.operation == 'CREATE' || request.userInfo.username != 'system:serviceaccount:${OPERATOR_NAMESPACE}:${CONTROLLER_DEPLOYMENT_NAME}'`,
+  },
+] as const;
+
+const NAME_LABEL = "kubernetes.io/metadata.name";
+
+export const matchNamespacesByName = (names: readonly string[]): object => ({
+  key: NAME_LABEL,
+  operator: "In",
+  values: names,
+});
+
+/**
+ * Limits a webhook configuration to the watched namespaces. An empty list means all except kube-system and
+ * the operator's namespace.
+ */
+export function buildWebhookConfiguration(
+  manifest: KubernetesManifest,
+  namespaces: readonly string[],
+): KubernetesManifest {
+  const chosen =
+    namespaces.length > 0
+      ? matchNamespacesByName(namespaces)
+      : { key: NAME_LABEL, operator: "NotIn", values: WEBHOOK_EXEMPT_NAMESPACES };
+  const webhooks = (manifest["webhooks"] as readonly Webhook[]).map((webhook) => ({
+    ...webhook,
+    clientConfig: { service: setFixedApiPath(webhook.clientConfig.service) },
+    namespaceSelector: { matchExpressions: [chosen] },
+    matchConditions: MATCH_CONDITIONS,
+  }));
+  return { ...manifest, webhooks };
+}
+
+/** The configuration has no caBundle. The controller adds it when it issues the certificate. */
+function setFixedApiPath(service: { readonly path: string }): object {
+  return { ...service, path: service.path.replace(/[^/]+$/, WEBHOOK_API_PATH) };
+}

@@ -1,0 +1,40 @@
+/** Confirmation prompts for destructive commands. */
+import { CLI_EXIT_CODES, CliError, createUsageError } from "../framework/errors";
+import type { FlagDefinitions } from "../framework/flags";
+import type { CommandInvocation, CliHost } from "../framework/command";
+
+export const YES_FLAG = {
+  yes: { type: "boolean", short: "y", help: "Skip the confirmation prompt." },
+} as const satisfies FlagDefinitions;
+
+const announced = new WeakSet<CommandInvocation["output"]>();
+
+/** Names the Kubernetes context on standard error, once per command, before a change or a question. */
+export async function printKubeContextOnce({
+  common,
+  connect,
+  output,
+}: Pick<CommandInvocation, "common" | "connect" | "output">): Promise<void> {
+  if (announced.has(output)) return;
+  announced.add(output);
+  const { context } = await connect();
+  output.printNotice(`context ${context}${common.cluster ? `, cluster ${common.cluster}` : ""}`);
+}
+
+/** Commands that earlier releases ran without a question ask only here, so unattended scripts keep working. */
+export const isInteractiveTerminal = ({ inputIsTerminal, out, err, environment }: CliHost): boolean =>
+  inputIsTerminal && out.isTerminal && err.isTerminal && !environment["CI"];
+
+/** @throws CliError unless the user types `name` or passed --yes */
+export async function confirmByTypingName(
+  call: CommandInvocation<typeof YES_FLAG>,
+  name: string,
+): Promise<void> {
+  await printKubeContextOnce(call);
+  if (call.switches.yes) return;
+  const answer = await call.world.prompt(`Type ${name} to confirm: `);
+  if (answer === undefined && !call.world.signal.aborted)
+    throw createUsageError("cannot ask for confirmation without a terminal; pass --yes to proceed");
+  if (answer?.trim() !== name)
+    throw new CliError("not confirmed; nothing was changed", CLI_EXIT_CODES.failed);
+}

@@ -1,0 +1,168 @@
+/** Runs the plugin and the controller against one fake API server, to check what the user sees. */
+import { beforeEach, describe, expect, test } from "vitest";
+import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
+import type { MySQLOperation } from "../../../api/kinds/mysqloperation";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { AccountsTestHarness } from "../../../test/kit/controller/accountsHarness";
+import {
+  SUCCESSFUL_BACKUP_RESULT,
+  BackupTestHarness,
+  SAMPLE_BACKUP_STORES,
+} from "../../../test/kit/controller/backupHarness";
+import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
+import { buildSucceededBackup } from "../../../test/kit/plugin/sampleActions";
+import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
+import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
+
+const FETCHING = {
+  phase: "fetching",
+  bytes: 2 ** 30,
+  totalBytes: 2 ** 31,
+  bytesPerSecond: 2 ** 24,
+} as const;
+
+/** Adds the metadata that the API server sets on creation. */
+function addServerMetadata<T extends KubeObject>(object: T, nowMs: number): T {
+  const { uid = "00000001-0000", generation = 1, creationTimestamp } = object.metadata;
+  const time = creationTimestamp ?? new Date(nowMs).toISOString();
+  return { ...object, metadata: { ...object.metadata, uid, generation, creationTimestamp: time } };
+}
+
+describe("operations", () => {
+  let world: OperationTestHarness;
+  let person: CliTestHarness;
+  /** Changes in the cluster, applied one per poll. */
+  let steps: (() => void)[];
+
+  beforeEach(async () => {
+    world = new OperationTestHarness();
+    await world.createReadyCluster();
+    person = new CliTestHarness(undefined, undefined, world.kube);
+    steps = [];
+    person.meanwhile = async () => {
+      steps.shift()?.();
+      for (const one of world.kube.all("MySQLOperation") as MySQLOperation[]) {
+        const operation = addServerMetadata(one, world.nowMs);
+        world.kube.put(operation);
+        world.open.update(operation);
+      }
+      await world.run();
+      world.syncStatefulSets();
+    };
+  });
+
+  const nothing = (): void => undefined;
+
+  test("switchover prints each step and the result", async () => {
+    steps = [nothing, nothing, () => world.electPrimary("shop-2", 2)];
+    const { out, err, code } = await person.runCommand("switchover", "shop", "--to=shop-2");
+    expect(err.trim().split("\n")).toEqual([
+      "context test",
+      "Queued",
+      "Running 1/2: open: Waits for another to lead.",
+    ]);
+    expect(out).toBe("shop-0 -> shop-2 in term 2; open 0.21 s after the election began.\n");
+    expect(code).toBe(0);
+  });
+
+  test("restart names the instance that is being restarted", async () => {
+    steps = [nothing, nothing, nothing, () => world.electPrimary("shop-1", 2)];
+    const { out, err, code } = await person.runCommand("restart", "shop");
+    expect(err).toMatch(/^Running 0\/4: restart shop-2/m);
+    expect(err).toMatch(/^Running 1\/4: restart shop-1/m);
+    expect([out, code]).toEqual(["Restarted shop-2, shop-1, shop-0.\n", 0]);
+  });
+
+  test("stop fails with the controller's message if it is cancelled", async () => {
+    steps = [nothing, nothing, () => world.cancel(world.kube.all("MySQLOperation")[0]?.metadata.name ?? "")];
+    const { err, code } = await person.runCommand("stop", "shop");
+    expect(err).toMatch(/^Running 1\/2: pods go: Waits for shop-0/m);
+    expect(err).toMatch(/^error: .*ancelled/m);
+    expect(code).toBe(1);
+    expect(world.cluster().spec.stopped).toBe(false);
+    expect(world.agents.members.size).toBe(SAMPLE_VOTER_NAMES.length);
+  });
+});
+
+test("users create reports a ready account, or the error from MySQL", async () => {
+  const world = new AccountsTestHarness();
+  const person = new CliTestHarness(undefined, undefined, world.kube);
+  person.meanwhile = async () => {
+    for (const one of world.kube.all("MySQLUser"))
+      world.kube.put(addServerMetadata(one, world.now.getTime()));
+    await world.reconcile();
+  };
+  const made = await person.runCommand("users", "create", "api", "--database=orders");
+  expect(made.out).toMatch(
+    /^MySQLUser api is ready\nSecret api-mysql contains the username, password and endpoints/,
+  );
+  expect(world.readSecret("api-mysql")).toMatchObject({ username: "api", database: "orders" });
+  expect((await person.runCommand("users")).out).toMatch(
+    /^api +api +shop +Ready +api-mysql +readWrite on orders/m,
+  );
+  world.agents.refusedByMysql.set("retail/web", "MySQL has an account web already.");
+  const refused = await person.runCommand("users", "create", "web", "--database=orders");
+  expect(refused.err).toContain("error: MySQL has an account web already.");
+  expect(refused.code).toBe(1);
+});
+
+test("backup prints its progress, size and location", async () => {
+  const world = new BackupTestHarness();
+  await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  const person = new CliTestHarness(undefined, undefined, world.kube);
+  let polls = 0;
+  person.meanwhile = async () => {
+    polls += 1;
+    for (const one of world.kube.all("MySQLBackup") as MySQLBackup[]) {
+      const backup = addServerMetadata(one, world.nowMs);
+      world.kube.put(backup);
+      world.open.update(backup);
+    }
+    await world.run();
+    world.startJobs();
+    const [job] = world.jobs();
+    if (job && polls > 3) world.finishJob(job.metadata.name, SUCCESSFUL_BACKUP_RESULT);
+  };
+  const { out, err, code } = await person.runCommand("backup", "shop");
+  expect([err.split("\n")[1], code]).toEqual(["Pending", 0]);
+  expect(out).toMatch(/^Backup shop-20261121120000 completed: 1Gi, stored in s3:\/\/shop-mysql\/prod\//);
+});
+
+test("an in-place restore prints each step once and reports the Job's error", async () => {
+  const world = new RestoreTestHarness();
+  await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  const person = new CliTestHarness(undefined, undefined, world.kube);
+  const backup = buildSucceededBackup("nightly", "2026-11-21T02:30:00Z");
+  const store = SAMPLE_BACKUP_STORES.stores?.[0];
+  world.kube.put({ ...backup, status: { ...backup.status, path: "5e0c/base/x", store } } as MySQLBackup);
+  const nameOf = (): string => world.kube.all("MySQLRestore")[0]?.metadata.name ?? "";
+  const steps = [
+    () => undefined,
+    () => undefined,
+    () => world.startJobs(),
+    () => world.reportJobProgress(world.getRestoreJobName(nameOf()), FETCHING),
+    () =>
+      world.reportJobProgress(world.getRestoreJobName(nameOf()), { ...FETCHING, bytes: 2 ** 30 + 2 ** 29 }),
+    () =>
+      world.finishJob(
+        world.getRestoreJobName(nameOf()),
+        { error: "x needs 3 GiB, and the volume has 1 GiB free" },
+        1,
+      ),
+  ];
+  person.meanwhile = async () => {
+    for (const one of world.kube.all("MySQLRestore") as MySQLRestore[]) {
+      const restore = addServerMetadata(one, world.nowMs);
+      world.kube.put(restore);
+      world.restores.update(restore);
+    }
+    steps.shift()?.();
+    await world.run();
+  };
+  const { err, code } = await person.runCommand("restore", "shop", "--yes");
+  expect(err.match(/fetching/g)).toHaveLength(1);
+  expect(err).toContain("error: The data were not prepared: x needs 3 GiB, and the volume has 1 GiB free.");
+  expect(code).toBe(1);
+});

@@ -1,0 +1,93 @@
+/** Shared behaviour of the commands that make changes: create one resource and wait until it finishes. */
+import { isApiServerUnavailable, isForbiddenError } from "../../../lib/kube/errors";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { CLI_EXIT_CODES, CliError, toCliError, type CliExitCode } from "../framework/errors";
+import { formatYamlDocuments } from "../framework/output";
+import type { FlagDefinitions } from "../framework/flags";
+import type { CommandInvocation } from "../framework/command";
+import { printKubeContextOnce } from "./confirm";
+import { waitForCompletion, type CompletionWaitOptions } from "./waitForCompletion";
+
+export const DRY_RUN_FLAG = {
+  "dry-run": {
+    type: "string",
+    value: "MODE",
+    optionalValue: true,
+    choices: ["client", "server", "none"],
+    defaultText: "none",
+    help: "Print the resource and its change plan without changing anything. With client, nothing is submitted; with server, the API server must accept it. A bare --dry-run validates on the server if possible.",
+  },
+} as const satisfies FlagDefinitions;
+
+export const ACTION_FLAGS = {
+  ...DRY_RUN_FLAG,
+  "no-wait": { type: "boolean", help: "Return immediately instead of waiting for the action to finish." },
+} as const satisfies FlagDefinitions;
+
+export interface ResourceAction<T extends KubeObject> extends CompletionWaitOptions<T> {
+  readonly object: T;
+  readonly cancel: string;
+  /** Returns the next steps to print after success. */
+  readonly next?: (object: T) => readonly string[];
+}
+
+/** @throws CliError if the resource is rejected or the action fails */
+export async function createResourceAndWait<T extends KubeObject>(
+  call: CommandInvocation<typeof ACTION_FLAGS>,
+  action: ResourceAction<T>,
+): Promise<CliExitCode> {
+  const { switches, output } = call;
+  if (switches["dry-run"]) return printDryRun(call, action.object);
+  const { api } = await call.connect();
+  await printKubeContextOnce(call);
+  const created = await api.create(action.object);
+  const name = describeObjectRef(toObjectRef(action.object));
+  if (!created) throw new CliError(`${name} already exists; nothing was changed`);
+  if (switches["no-wait"]) {
+    output.show(created, () => [`${name} created. To cancel it, run: ${action.cancel}`]);
+    return CLI_EXIT_CODES.done;
+  }
+  const ended = await waitForCompletion(call, action.object, action).catch((error: unknown) => {
+    if (!isForbiddenError(error)) throw error;
+    throw new CliError(
+      `${name} was created and continues to run, but its progress cannot be shown: ${toCliError(error).message}`,
+      CLI_EXIT_CODES.forbidden,
+    );
+  });
+  if (!ended) return CLI_EXIT_CODES.interrupted;
+  const last = ended.last ?? action.object;
+  output.show(last, () => [ended.result, ...(action.next?.(last) ?? [])]);
+  return CLI_EXIT_CODES.done;
+}
+
+/**
+ * Prints the object on standard output, and admission's warnings on standard error. `--dry-run=server` needs
+ * the API server's approval, `--dry-run=client` does not ask for it, and a bare `--dry-run` asks if it can.
+ */
+export async function printDryRun(
+  call: CommandInvocation<typeof DRY_RUN_FLAG>,
+  object: KubeObject,
+): Promise<CliExitCode> {
+  const mode = call.switches["dry-run"];
+  const shown =
+    mode === "server" ? withoutManagedFields(await (await call.connect()).api.dryRunCreate(object)) : object;
+  call.output.show(shown, () => formatYamlDocuments(shown).trimEnd().split("\n"));
+  if (mode === "server" || mode === "client") return CLI_EXIT_CODES.done;
+  try {
+    await (await call.connect()).api.dryRunCreate(object);
+  } catch (error) {
+    // Generating a manifest must work without a Kubernetes cluster and without write permissions.
+    if (!isApiServerUnavailable(error) && !isForbiddenError(error) && !isUnconfigured(error)) throw error;
+    call.output.printNotice(`warning: not validated by the API server: ${toCliError(error).message}`);
+  }
+  return CLI_EXIT_CODES.done;
+}
+
+const withoutManagedFields = (object: KubeObject): object => ({
+  ...object,
+  metadata: { ...object.metadata, managedFields: undefined },
+});
+
+/** Returns true if there is no usable kubeconfig. */
+const isUnconfigured = (error: unknown): boolean =>
+  error instanceof CliError && error.exit === CLI_EXIT_CODES.failed;

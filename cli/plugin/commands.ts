@@ -1,0 +1,71 @@
+/** The plugin's commands, in the order in which the help lists them. */
+import type { CliCommand } from "./framework/command";
+import { backupCommand } from "./commands/backup";
+import { cancelCommand } from "./commands/cancel";
+import { completionCandidatesCommand, completionCommand } from "./commands/completion";
+import { consoleCommand } from "./commands/console";
+import { createClusterCommand } from "./commands/create";
+import { explainCommand } from "./commands/explain";
+import { failoverCommand } from "./commands/failover";
+import { fenceCommand, unfenceCommand } from "./commands/fence";
+import { helpCommand } from "./commands/help";
+import { logsCommand } from "./commands/logs";
+import { linkCommand } from "./commands/link";
+import { promoteCommand } from "./commands/promote";
+import { rebuildCommand } from "./commands/rebuild";
+import { reconfigureCommand } from "./commands/reconfigure";
+import { recoverCommand } from "./commands/recover";
+import { reportCommand } from "./commands/report";
+import { restartCommand } from "./commands/restart";
+import { restoreCommand } from "./commands/restore";
+import { sqlCommand } from "./commands/sql";
+import { startClusterCommand } from "./commands/start";
+import { statusCommand } from "./commands/status";
+import { stopClusterCommand } from "./commands/stop";
+import { switchoverCommand } from "./commands/switchover";
+import { toolboxCommand } from "./commands/toolbox";
+import { topCommand } from "./commands/top";
+import { upgradeMysqlCommand } from "./commands/upgrade";
+import { usersCommand } from "./commands/users";
+import { verifyCommand } from "./commands/verify";
+import { versionCommand } from "./commands/version";
+
+const INSPECTION_COMMANDS: readonly CliCommand[] = [
+  statusCommand,
+  sqlCommand,
+  topCommand,
+  logsCommand,
+  reportCommand,
+  explainCommand,
+  consoleCommand,
+];
+const MANAGEMENT_COMMANDS: readonly CliCommand[] = [
+  ...[
+    createClusterCommand,
+    switchoverCommand,
+    restartCommand,
+    reconfigureCommand,
+    upgradeMysqlCommand,
+    stopClusterCommand,
+    startClusterCommand,
+    rebuildCommand,
+    fenceCommand,
+    unfenceCommand,
+    verifyCommand,
+    failoverCommand,
+    recoverCommand,
+    promoteCommand,
+    linkCommand,
+    cancelCommand,
+  ],
+  ...[backupCommand, restoreCommand, usersCommand, toolboxCommand],
+];
+
+export const PLUGIN_COMMANDS: readonly CliCommand[] = [
+  ...INSPECTION_COMMANDS,
+  ...MANAGEMENT_COMMANDS,
+  versionCommand,
+  completionCommand,
+  helpCommand,
+  completionCandidatesCommand,
+];

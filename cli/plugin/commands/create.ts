@@ -1,0 +1,124 @@
+import { resourceNames } from "../../../api/kinds/names";
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import { getClusterCreationProgress } from "../actions/clusters";
+import { YES_FLAG } from "../actions/confirm";
+import { formatKubectlDelete } from "../actions/names";
+import {
+  buildClusterFromAnswers,
+  CREATE_CLUSTER_PROMPTS,
+  type CreateClusterAnswers,
+  type CreateClusterField,
+} from "../create/cluster";
+import { parseDurationFlagMs } from "../framework/commandLine";
+import { CLI_EXIT_CODES } from "../framework/errors";
+import { defineCommand, type CommandInvocation } from "../framework/command";
+
+const FLAGS = {
+  instances: {
+    type: "string",
+    value: "NUMBER",
+    defaultText: CREATE_CLUSTER_PROMPTS.instances.defaultValue,
+    help: "Number of MySQL instances. Three tolerate the loss of one.",
+  },
+  storage: {
+    type: "string",
+    value: "SIZE",
+    defaultText: CREATE_CLUSTER_PROMPTS.storage.defaultValue,
+    help: "Volume size per instance.",
+  },
+  "storage-class": {
+    type: "string",
+    value: "NAME",
+    help: "StorageClass of the volumes. If omitted, the default StorageClass is used.",
+  },
+  memory: {
+    type: "string",
+    value: "SIZE",
+    defaultText: CREATE_CLUSTER_PROMPTS.memory.defaultValue,
+    help: "Memory per instance.",
+  },
+  cpu: {
+    type: "string",
+    value: "NUMBER",
+    defaultText: CREATE_CLUSTER_PROMPTS.cpu.defaultValue,
+    help: "CPU request per instance.",
+  },
+  database: {
+    type: "string",
+    value: "NAME",
+    defaultText: CREATE_CLUSTER_PROMPTS.database.defaultValue,
+    help: "Name of the initial database.",
+  },
+  timeout: {
+    type: "string",
+    value: "DURATION",
+    help: "How long to wait for the cluster to accept writes. By default there is no limit.",
+  },
+  yes: { ...YES_FLAG.yes, help: "Do not prompt. Omitted flags use their defaults." },
+  ...ACTION_FLAGS,
+} as const;
+
+type CreateCall = CommandInvocation<typeof FLAGS>;
+
+export const createClusterCommand = defineCommand({
+  name: "create",
+  help: "Create a MySQL cluster",
+  words: [{ name: "CLUSTER", optional: true }],
+  switches: FLAGS,
+  description: [
+    "Prompts for the settings that are not on the command line. With --yes, with --dry-run or without a terminal, omitted flags use their defaults.",
+  ],
+  examples: `
+# Create a cluster interactively
+kubectl porpoise create
+# Create the cluster shop with the default settings
+kubectl porpoise create shop --yes
+# Write a manifest without creating the cluster
+kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml`,
+  async run(call) {
+    // Report a missing kubeconfig before the user has answered all the prompts.
+    const where = await resolveNamespace(call);
+    const answers = await collectAnswers(call);
+    if (!answers) return CLI_EXIT_CODES.interrupted;
+    const { timeout, "storage-class": storageClass } = call.switches;
+    const limitMs = timeout === undefined ? undefined : parseDurationFlagMs("timeout", timeout);
+    const object = buildClusterFromAnswers(answers, where, storageClass);
+    const { name, namespace } = object.metadata;
+    return createResourceAndWait(call, {
+      object,
+      getProgress: getClusterCreationProgress,
+      limitMs,
+      cancel: formatKubectlDelete(object.kind, object.metadata),
+      next: () => [
+        `Applications connect to ${resourceNames.service(name)}.${namespace}.svc:3306 with the credentials in Secret ${resourceNames.appSecret(name)}`,
+        `To open a MySQL client, run: kubectl porpoise sql ${name} -n ${namespace}`,
+      ],
+    });
+  },
+});
+
+/** Returns undefined if the user aborts. */
+async function collectAnswers(call: CreateCall): Promise<CreateClusterAnswers | undefined> {
+  const { switches, world } = call;
+  const shouldPrompt = world.inputIsTerminal && !switches.yes && !switches["dry-run"];
+  const given: Partial<CreateClusterAnswers> = { ...switches, name: call.words[0] };
+  const answers: Partial<Record<CreateClusterField, string>> = {};
+  for (const question of Object.keys(CREATE_CLUSTER_PROMPTS) as CreateClusterField[]) {
+    const { label, defaultValue } = CREATE_CLUSTER_PROMPTS[question];
+    const answer =
+      given[question] ?? (shouldPrompt ? await world.prompt(`${label} [${defaultValue}]: `) : "");
+    if (answer === undefined) return undefined;
+    answers[question] = answer.trim() || defaultValue;
+  }
+  return answers as CreateClusterAnswers;
+}
+
+/** A dry run must work without a kubeconfig. */
+async function resolveNamespace(call: CreateCall): Promise<string> {
+  if (call.common.namespace !== undefined) return call.common.namespace;
+  if (!call.switches["dry-run"]) return (await call.connect()).namespace;
+  return call.connect().then(
+    ({ namespace }) => namespace,
+    () => "default",
+  );
+}

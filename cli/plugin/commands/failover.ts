@@ -1,0 +1,42 @@
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import { findClusterByInstances } from "../actions/instances";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../actions/operations";
+import { defineCommand } from "../framework/command";
+
+export const failoverCommand = defineCommand({
+  name: "failover",
+  help: "Fail over manually when no primary is elected",
+  words: [{ name: "INSTANCE" }],
+  switches: {
+    "accept-data-loss": {
+      type: "boolean",
+      help: "Proceed even if commits that exist only on unreachable members are lost.",
+    },
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
+  },
+  description: [
+    'If commits could be lost, the command reports this and changes nothing unless you pass --accept-data-loss. To find the most up-to-date member after quorum loss, use "kubectl porpoise recover".',
+  ],
+  examples: `
+# Fail over only if no commits can be lost
+kubectl porpoise failover shop-1
+# Make shop-1 the primary even if commits are lost
+kubectl porpoise failover shop-1 --accept-data-loss`,
+  async run(call) {
+    const [to = ""] = call.words;
+    const cluster = await findClusterByInstances(call, [to]);
+    const { "accept-data-loss": acceptDataLoss } = call.switches;
+    const how = { to, ...(acceptDataLoss && { acceptDataLoss }) };
+    const details = { type: "failover", failover: how, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});

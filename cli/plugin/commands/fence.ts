@@ -1,0 +1,63 @@
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import { findClusterByInstances } from "../actions/instances";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../actions/operations";
+import { defineCommand } from "../framework/command";
+
+const INSTANCES = [{ name: "INSTANCE", many: true }] as const;
+
+export const fenceCommand = defineCommand({
+  name: "fence",
+  help: "Stop mysqld on instances while keeping their pods running",
+  words: INSTANCES,
+  switches: {
+    force: { type: "boolean", help: "Proceed even if the cluster loses quorum and stops accepting writes." },
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
+  },
+  examples: `
+# Stop mysqld on shop-2
+kubectl porpoise fence shop-2
+# Inspect its data files in /data/mysql
+kubectl exec -it shop-2-0 -c mysql -- sh
+# Start mysqld again
+kubectl porpoise unfence shop-2`,
+  async run(call) {
+    const instances = [...call.words];
+    const cluster = await findClusterByInstances(call, instances);
+    const { force } = call.switches;
+    const details = {
+      type: "fence",
+      fence: { instances },
+      force,
+      ...readTimingFlags(call.switches),
+    } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});
+
+export const unfenceCommand = defineCommand({
+  name: "unfence",
+  help: "Start mysqld on fenced instances",
+  words: INSTANCES,
+  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  examples: `
+# Return shop-2 to service
+kubectl porpoise unfence shop-2`,
+  async run(call) {
+    const instances = [...call.words];
+    const cluster = await findClusterByInstances(call, instances);
+    const details = { type: "unfence", unfence: { instances }, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});

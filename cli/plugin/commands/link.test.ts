@@ -1,0 +1,27 @@
+import { load } from "js-yaml";
+import { expect, test } from "vitest";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
+import type { Secret } from "../../../lib/kube/objects";
+import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
+import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
+
+test("link --restricted prints the link account's password instead of the members', if the account exists", async () => {
+  const world = new OperationTestHarness();
+  await world.createReadyCluster();
+  const user = new CliTestHarness(undefined, undefined, world.kube);
+  const print = async (...flags: string[]) =>
+    (load((await user.runCommand("link", "shop", ...flags)).out) as Secret).data;
+  const { password = "", ...others } = (await print()) ?? {};
+  expect(password).toBe(world.kube.find<Secret>("Secret retail/shop-system")?.data?.["repl-password"]);
+  expect(await print("--restricted")).toEqual({
+    ...others,
+    "link-password": btoa(deriveLinkLogin(atob(password)).password),
+  });
+
+  const withEarlierAgents: MySQLCluster = { ...world.cluster(), status: { term: 1 } };
+  world.kube.put(withEarlierAgents);
+  expect((await user.runCommand("link", "shop", "--restricted")).err).toContain(
+    "shop has no link account yet",
+  );
+});

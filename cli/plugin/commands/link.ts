@@ -1,0 +1,84 @@
+import { dump } from "js-yaml";
+import { resourceNames } from "../../../api/kinds/names";
+import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
+import type { Secret } from "../../../lib/kube/objects";
+import { resolveClusterArgument } from "../framework/clusters";
+import { CLI_EXIT_CODES, CliError } from "../framework/errors";
+import { defineCommand } from "../framework/command";
+
+/** Maps each key of the Secret for `replicaOf.secretName` to its source Secret and key. */
+const KEYS = {
+  username: ["system", "repl-username"],
+  password: ["system", "repl-password"],
+  "agent-username": ["system", "username"],
+  "ca.crt": ["app", "ca.crt"],
+  "app-username": ["app", "username"],
+  "app-password": ["app", "password"],
+  "app-database": ["app", "database"],
+  "root-username": ["root", "username"],
+  "root-password": ["root", "password"],
+} as const;
+
+const SECRETS = {
+  system: resourceNames.systemSecret,
+  app: resourceNames.appSecret,
+  root: resourceNames.rootSecret,
+};
+
+export const linkCommand = defineCommand({
+  name: "link",
+  help: "Print the Secret that a replica cluster in another Kubernetes cluster needs",
+  words: [{ name: "CLUSTER", optional: true }],
+  switches: {
+    name: { type: "string", value: "NAME", defaultText: "CLUSTER-site", help: "Name of the Secret." },
+    restricted: {
+      type: "boolean",
+      help: "Use the restricted link account instead of the members' replication account. Both sites need Porpoise 0.4.0 or later.",
+    },
+  },
+  examples: `
+# Copy the replication credentials of shop from the context east to the context west
+kubectl porpoise link shop --context=east --name=east | kubectl apply --context=west -f -`,
+  async run(call) {
+    const { metadata, status } = await resolveClusterArgument(call, call.words[0]);
+    const { name: clusterName, namespace } = metadata;
+    const { restricted = false } = call.switches;
+    if (restricted && status?.linkAccount === undefined)
+      throw new CliError(
+        `${clusterName} has no link account yet. Update its agents with spec.update.agent: now.`,
+        CLI_EXIT_CODES.failed,
+      );
+    const { api } = await call.connect();
+    const found = new Map<string, Secret | undefined>();
+    for (const [source, getSecretName] of Object.entries(SECRETS))
+      found.set(
+        source,
+        await api.get<Secret>({
+          apiVersion: "v1",
+          kind: "Secret",
+          namespace,
+          name: getSecretName(clusterName),
+        }),
+      );
+    const data = Object.entries(KEYS).map(([key, [source, sourceKey]]) => {
+      const value = found.get(source)?.data?.[sourceKey];
+      if (value === undefined)
+        throw new CliError(
+          `Secret ${SECRETS[source](clusterName)} has no key ${sourceKey} yet. Try again when the cluster is ready.`,
+          CLI_EXIT_CODES.failed,
+        );
+      if (!restricted || key !== "password") return [key, value] as const;
+      // An earlier release waits for the missing key instead of replicating the members' own account.
+      return [
+        "link-password",
+        btoa(deriveLinkLogin(Buffer.from(value, "base64").toString()).password),
+      ] as const;
+    });
+    const { name = `${clusterName}-site` } = call.switches;
+    const secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data: Object.fromEntries(data) };
+    call.output.show(secret, () => [
+      `# replicaOf: { clusterId: ${status?.clusterId ?? "…"}, secretName: ${name}, endpoints: [{ host: … }] }`,
+      ...dump(secret, { lineWidth: -1 }).trimEnd().split("\n"),
+    ]);
+  },
+});

@@ -1,0 +1,49 @@
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../actions/operations";
+import { resolveClusterArgument } from "../framework/clusters";
+import { defineCommand } from "../framework/command";
+
+export const promoteCommand = defineCommand({
+  name: "promote",
+  help: "Promote a replica cluster so that it accepts writes",
+  words: [{ name: "CLUSTER", optional: true }],
+  switches: {
+    forced: { type: "boolean", help: "Promote even though the source is unreachable." },
+    "accept-data-loss": {
+      type: "boolean",
+      help: "With --forced, accept the loss of commits that have not been replicated.",
+    },
+    check: {
+      type: "boolean",
+      help: "For a migration from an external server, only check whether the cutover is possible.",
+    },
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
+  },
+  examples: `
+# Swap the roles of shop and its source cluster without losing data
+kubectl porpoise promote shop
+# After losing the source, report the possible data loss without changing anything
+kubectl porpoise promote shop --forced
+# Promote shop and accept that loss
+kubectl porpoise promote shop --forced --accept-data-loss`,
+  async run(call) {
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const { forced, check, "accept-data-loss": acceptDataLoss } = call.switches;
+    const how = {
+      mode: forced ? "forced" : "planned",
+      ...(acceptDataLoss && { acceptDataLoss }),
+      ...(check && { checkOnly: true }),
+    } as const;
+    const details = { type: "promote", promote: how, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});

@@ -1,0 +1,55 @@
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import { findClusterByInstances } from "../actions/instances";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../actions/operations";
+import { defineCommand } from "../framework/command";
+
+export const rebuildCommand = defineCommand({
+  name: "rebuild",
+  help: "Delete an instance's volume and restore its data onto a new one",
+  words: [{ name: "INSTANCE" }],
+  switches: {
+    from: {
+      type: "string",
+      value: "SOURCE",
+      choices: ["clone", "backup"],
+      defaultText: "clone",
+      help: "Whether to clone another instance or restore the latest backup.",
+    },
+    "accept-loss": {
+      type: "boolean",
+      help: "Proceed even if the instance has data that no other member has.",
+    },
+    force: {
+      type: "boolean",
+      help: "Proceed even if other instances are not ready, as long as quorum is kept.",
+    },
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
+  },
+  examples: `
+# Rebuild shop-2 by cloning another instance
+kubectl porpoise rebuild shop-2
+# Rebuild it from the latest backup, to avoid load on the other instances
+kubectl porpoise rebuild shop-2 --from=backup --timeout=12h`,
+  async run(call) {
+    const instances = [...call.words];
+    const cluster = await findClusterByInstances(call, instances);
+    const { from, force, "accept-loss": acceptLoss } = call.switches;
+    const how = { ...(from === "backup" && { from }), ...(acceptLoss && { acceptLoss }) } as const;
+    const details = {
+      type: "rebuild",
+      rebuild: { instances, ...how },
+      force,
+      ...readTimingFlags(call.switches),
+    } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});

@@ -1,0 +1,101 @@
+/** Tests how `recover` selects a member after quorum loss. */
+import { beforeEach, expect, test } from "vitest";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
+
+const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
+const plan = (lastTerm: number, received: string) => ({
+  token: `token-${received}`,
+  clusterId: "new-id",
+  term: 7,
+  lastTerm,
+  received: `${UUID}:1-${received}`,
+
+  reachable: ["shop-1.b"],
+  missing: ["shop-0.a", "shop-2.c"],
+  mayBeLost: "Commits that only shop-0 holds.",
+});
+
+let person: CliTestHarness;
+let answers: Record<string, object | undefined>;
+let requests: string[];
+
+beforeEach(() => {
+  person = new CliTestHarness();
+  requests = [];
+  person.api.put(buildSampleCluster());
+  answers = { "shop-1-0": plan(6, "40"), "shop-2-0": plan(7, "30") };
+  person.written = (program, input) => {
+    requests.push(input);
+    const pod = Object.keys(answers).find((name) => program.includes(name));
+    const answer = pod === undefined ? undefined : answers[pod];
+    if (!answer)
+      return { code: 1, out: "", err: 'Error from server (NotFound): pods "shop-0-0" not found\n' };
+    const isPlan = input.includes('"plan"');
+    return { code: 0, out: JSON.stringify(isPlan ? answer : { clusterId: "new-id" }), err: "" };
+  };
+});
+
+test("recover shows the possible data loss, then promotes the member with the highest term", async () => {
+  person.answers = ["shop"];
+  const available = { type: "Available", status: "True" };
+  person.meanwhile = () =>
+    person.api.put({
+      ...person.api.find<MySQLCluster>("MySQLCluster retail/shop")!,
+      status: { clusterId: "new-id", primary: "shop-2", conditions: [available] },
+    } as never);
+  const { out, code } = await person.runCommand("recover", "shop");
+  expect(out.split("\n")).toEqual([
+    "Members of shop:",
+    '  shop-0   unreachable: Error from server (NotFound): pods "shop-0-0" not found',
+    `  shop-1   candidate: last term 6, GTID set ${UUID}:1-40`,
+    `  shop-2   candidate: last term 7, GTID set ${UUID}:1-30`,
+    "shop-2 would become the primary, and all other members would be cloned from it. Missing members: shop-0, shop-2.",
+    "Possible data loss: Commits that only shop-0 holds.",
+    "Recovered: shop-2 is the primary, and the other members are being cloned from it",
+    "",
+  ]);
+  expect(requests.at(-1)).toBe('{"step":"execute","token":"token-30","acceptDataLoss":true}');
+  expect(person.programs.flat().join(" ")).not.toContain("token-30");
+  expect(code).toBe(0);
+});
+
+test("recover changes nothing in a dry run or without confirmation", async () => {
+  expect((await person.runCommand("recover", "shop", "--dry-run")).code).toBe(0);
+  person.answers = ["y"];
+  expect((await person.runCommand("recover", "shop")).code).toBe(1);
+  expect(requests.filter((input) => input.includes("execute"))).toEqual([]);
+});
+
+test("recover fails if the cluster still has quorum", async () => {
+  const reason = "a majority answers (shop-1, shop-2): nothing is lost";
+  answers = { "shop-1-0": { reason }, "shop-2-0": { reason } };
+  const { out, err, code } = await person.runCommand("recover", "shop", "--yes");
+  expect(out).toContain(`shop-1   not a candidate: ${reason}`);
+  expect(err).toContain("cluster shop has quorum and does not need recovery");
+  expect(code).toBe(1);
+});
+
+test.each([
+  "mysqld of shop-0 does not run (down): it waited for the others, and starts now; plan again when it runs",
+  "mysqld of shop-0 does not run (starting)",
+  "mysqld of shop-0 does not run (rewinding)",
+  "mysqld is not running on shop-0 (it is starting)",
+])("recover waits for a previous primary whose agent reports: %s", async (reason) => {
+  answers["shop-0-0"] = { reason };
+  person.meanwhile = () => void (answers["shop-0-0"] = plan(8, "50"));
+  const { out } = await person.runCommand("recover", "shop", "--dry-run");
+  expect(out).toContain("shop-0 would become the primary");
+});
+
+test.each(["shop-1 leads: nothing is lost", "shop-1 is the primary, so the cluster has not lost its quorum"])(
+  "recover retries a survivor that has not yet detected the loss of quorum: %s",
+  async (reason) => {
+    answers = { "shop-1-0": { reason } };
+    person.meanwhile = () => void (answers["shop-1-0"] = plan(7, "30"));
+    const { out, err } = await person.runCommand("recover", "shop", "--dry-run");
+    expect(err).toContain("to detect the loss of quorum");
+    expect(out).toContain("shop-1 would become the primary");
+  },
+);

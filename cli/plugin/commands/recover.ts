@@ -1,0 +1,105 @@
+import { listDeclaredMembers } from "../../../api/kinds/members";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { ACTION_FLAGS } from "../actions/runAction";
+import { confirmByTypingName, YES_FLAG } from "../actions/confirm";
+import { waitForCompletion } from "../actions/waitForCompletion";
+import {
+  buildRunningProgress,
+  buildSucceededProgress,
+  getConditionMessage,
+  type ActionProgress,
+} from "../actions/progress";
+import { resolveClusterArgument } from "../framework/clusters";
+import { CLI_EXIT_CODES, CliError } from "../framework/errors";
+import { defineCommand, type CommandInvocation } from "../framework/command";
+import type { ClusterMemberRef } from "../framework/agent";
+import { executeRecoveryPlan, fetchRecoveryPlan } from "../recover/agent";
+import {
+  selectRecoveryCandidate,
+  countMembersWithQuorum,
+  formatRecoveryResponses,
+  formatRecoveryProposal,
+  decideRecoveryPlanRetry,
+  type RecoveryPlanResponse,
+} from "../recover/plans";
+
+const FLAGS = {
+  ...YES_FLAG,
+  ...ACTION_FLAGS,
+  "dry-run": { ...ACTION_FLAGS["dry-run"], help: "Print the recovery plan without changing anything." },
+} as const;
+type RecoverCall = CommandInvocation<typeof FLAGS>;
+
+const POLL_INTERVAL_MS = 3_000;
+
+export const recoverCommand = defineCommand({
+  name: "recover",
+  help: "Recover a cluster from quorum loss",
+  words: [{ name: "CLUSTER" }],
+  switches: FLAGS,
+  description: [
+    "Try to bring back one of the lost members first, because that loses no data. This command queries every member, selects the most up-to-date one, reports the possible data loss and asks for confirmation.",
+    "It contacts the agents directly, so it requires permission to create pods/exec.",
+  ],
+  examples: `
+# Show which member would become the primary and what could be lost
+kubectl porpoise recover shop --dry-run
+# Recover the cluster shop
+kubectl porpoise recover shop`,
+  async run(call) {
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const { name, namespace } = cluster.metadata;
+    const members = listDeclaredMembers(cluster)
+      .filter(({ kind }) => kind === "voter")
+      .map(({ name: instance }): ClusterMemberRef => ({ cluster: name, namespace, instance }));
+    const answers = await collectRecoveryPlans(call, members);
+    call.output.printLines([`Members of ${name}:`, ...formatRecoveryResponses(answers)]);
+    const best = selectRecoveryCandidate(answers);
+    if (!best)
+      throw new CliError(
+        countMembersWithQuorum(answers) > answers.length / 2
+          ? `cluster ${name} has quorum and does not need recovery`
+          : `cluster ${name} cannot be recovered from any member; see their responses above and docs/recover.md`,
+      );
+    call.output.printLines(formatRecoveryProposal(best));
+    if (call.switches["dry-run"]) return CLI_EXIT_CODES.done;
+    await confirmByTypingName(call, name);
+    const done = await executeRecoveryPlan(
+      call,
+      { cluster: name, namespace, instance: best.instance },
+      best.plan.token,
+    );
+    if ("refused" in done) throw new CliError(`${best.instance} rejected the recovery: ${done.refused}`);
+    if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
+    const progressOf = (one: MySQLCluster): ActionProgress => getRecoveryProgress(one, done.clusterId);
+    const ended = await waitForCompletion(call, cluster, { getProgress: progressOf });
+    if (ended) call.output.printLines([ended.result]);
+    return CLI_EXIT_CODES.done;
+  },
+});
+
+async function collectRecoveryPlans(
+  call: RecoverCall,
+  members: readonly ClusterMemberRef[],
+): Promise<readonly RecoveryPlanResponse[]> {
+  const startedAt = call.world.nowMs();
+  for (;;) {
+    const answers = await Promise.all(members.map((member) => fetchRecoveryPlan(call, member)));
+    const wait = decideRecoveryPlanRetry(answers);
+    const waitedMs = call.world.nowMs() - startedAt;
+    if (wait === undefined || waitedMs > wait.limitMs || call.world.signal.aborted) return answers;
+    call.output.printNotice(wait.reason);
+    await call.world.pause(POLL_INTERVAL_MS);
+  }
+}
+
+function getRecoveryProgress({ status }: MySQLCluster, clusterId: string): ActionProgress {
+  if (status?.clusterId !== clusterId)
+    return buildRunningProgress("Waiting for the controller to adopt the new cluster ID");
+  const isAvailable = status.conditions?.some((one) => one.type === "Available" && one.status === "True");
+  return isAvailable
+    ? buildSucceededProgress(
+        `Recovered: ${status.primary} is the primary, and the other members are being cloned from it`,
+      )
+    : buildRunningProgress(getConditionMessage(status, "Available") ?? "Waiting for a primary");
+}

@@ -1,0 +1,178 @@
+import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
+import { toObjectRef } from "../../../lib/kube/objects";
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import { getClusterCreationProgress } from "../actions/clusters";
+import { confirmByTypingName, YES_FLAG } from "../actions/confirm";
+import { waitForCompletion } from "../actions/waitForCompletion";
+import { formatKubectlDelete } from "../actions/names";
+import { resolveClusterArgument } from "../framework/clusters";
+import { CLI_EXIT_CODES, CliError, createUsageError } from "../framework/errors";
+import { defineCommand, type CommandInvocation } from "../framework/command";
+import { selectBaseBackup, type PointInTimeTarget } from "../restore/backups";
+import {
+  getRestoreConclusionProgress,
+  buildRestoredCluster,
+  buildInPlaceRestore,
+  getRestoreProgress,
+} from "../restore/objects";
+import { parseRecoveryTarget, getLocalTimeZone } from "../restore/target";
+
+const FLAGS = {
+  to: {
+    type: "string",
+    value: "TARGET",
+    help: "Point in time to restore to. By default only the backup is restored, without replaying binary logs.",
+  },
+  backup: {
+    type: "string",
+    value: "BACKUP",
+    help: "MySQLBackup to start from. Defaults to the newest one that can reach the target.",
+  },
+  into: {
+    type: "string",
+    value: "NAME",
+    help: "Restore into a new cluster with this name, leaving the original unchanged.",
+  },
+  database: {
+    type: "string",
+    value: "NAME",
+    multiple: true,
+    help: "Restore only this database, while the others stay available.",
+  },
+  conclude: {
+    type: "string",
+    value: "ACTION",
+    choices: ["accept", "revert"],
+    help: "Finish an in-place restore by keeping the restored data or returning to the previous data.",
+  },
+  ...YES_FLAG,
+  ...ACTION_FLAGS,
+} as const;
+
+type RestoreCall = CommandInvocation<typeof FLAGS>;
+
+export const restoreCommand = defineCommand({
+  name: "restore",
+  help: "Restore a backup or recover to a point in time",
+  words: [{ name: "CLUSTER", optional: true }],
+  switches: FLAGS,
+  description: [
+    "Without --into, the restore replaces the cluster's data after asking for confirmation. You can revert it until you accept it with --conclude.",
+    'The target is a time, "latest", a GTID such as uuid:23, or "before uuid:23". Times are in your local time zone unless you specify one, as in "2026-11-21 09:41 +01:00" or "9:41 Europe/Berlin".',
+  ],
+  examples: `
+# Restore into a new cluster
+kubectl porpoise restore shop --to="yesterday 23:10" --into=shop-restored
+# Restore in place
+kubectl porpoise restore shop --to=14:05
+# Restore one database in place
+kubectl porpoise restore shop --to="10 min ago" --database=orders
+# Accept an in-place restore after checking the data
+kubectl porpoise restore shop --conclude=accept`,
+  async run(call) {
+    const { conclude: how, into, to, database: databases } = call.switches;
+    if (into !== undefined && databases.length > 0)
+      throw createUsageError("--into restores all databases; omit --database");
+    const nowMs = call.world.nowMs();
+    const target = parseRecoveryTarget(to, { nowMs, zone: getLocalTimeZone(call.world.environment) });
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    if (how !== undefined) return concludeRestore(call, cluster, how as Conclusion);
+    const backup = await resolveBaseBackup(call, cluster, target.to);
+    call.output.printNotice(`Recovery target: ${target.description}`);
+    call.output.printNotice(
+      `Base backup: ${backup.metadata.name}, completed at ${backup.status?.endTime ?? "an unknown time"}`,
+    );
+    const origin = { backup: backup.metadata.name, to: target.to };
+    return into === undefined
+      ? restoreInPlace(call, cluster, buildInPlaceRestore(cluster, { ...origin, databases }, nowMs))
+      : restoreIntoNewCluster(call, buildRestoredCluster(cluster, into, origin));
+  },
+});
+
+async function resolveBaseBackup(
+  call: RestoreCall,
+  cluster: MySQLCluster,
+  to: PointInTimeTarget,
+): Promise<MySQLBackup> {
+  const { api } = await call.connect();
+  const { namespace } = cluster.metadata;
+  const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;
+  const { backup: name } = call.switches;
+  if (name === undefined) return selectBaseBackup(to, cluster, await api.list<MySQLBackup>(kind));
+  const named = await api.get<MySQLBackup>({ ...kind, name });
+  if (named) return named;
+  throw new CliError(`MySQLBackup ${name} not found in namespace ${namespace}`, CLI_EXIT_CODES.absent);
+}
+
+async function restoreIntoNewCluster(call: RestoreCall, object: MySQLCluster): Promise<number> {
+  const { name } = object.metadata;
+  const cancel = formatKubectlDelete(object.kind, object.metadata);
+  const next = (): string[] => [
+    `To check the data, run: kubectl porpoise sql ${name} -n ${object.metadata.namespace}`,
+  ];
+  return createResourceAndWait(call, { object, getProgress: getClusterCreationProgress, cancel, next });
+}
+
+async function restoreInPlace(
+  call: RestoreCall,
+  cluster: MySQLCluster,
+  object: MySQLRestore,
+): Promise<number> {
+  const { name, namespace } = cluster.metadata;
+  if (!call.switches["dry-run"]) {
+    const what = object.spec.databases?.join(", ") ?? "all data";
+    call.output.printNotice(
+      `This replaces ${what} of cluster ${name} in namespace ${namespace}. You can revert the restore until you accept it.`,
+    );
+    await confirmByTypingName(call, name);
+  }
+  const conclusion = `kubectl porpoise restore ${name} -n ${namespace} --conclude=`;
+  return createResourceAndWait(call, {
+    object,
+    getProgress: getRestoreProgress,
+    cancel: formatKubectlDelete(object.kind, object.metadata),
+    next: () => [
+      "Check the restored data, then run one of:",
+      `  ${conclusion}accept`,
+      `  ${conclusion}revert`,
+    ],
+  });
+}
+
+type Conclusion = NonNullable<MySQLRestore["spec"]["conclude"]>;
+
+async function concludeRestore(call: RestoreCall, cluster: MySQLCluster, how: Conclusion): Promise<number> {
+  const { api } = await call.connect();
+  const { name, namespace } = cluster.metadata;
+  const all = await api.list<MySQLRestore>({ apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND, namespace });
+  const waiting = all.find(
+    ({ spec, status }) => spec.cluster === name && status?.phase === "AwaitingConclusion",
+  );
+  if (!waiting)
+    throw new CliError(
+      `cluster ${name} has no restore that is waiting to be accepted or reverted`,
+      CLI_EXIT_CODES.absent,
+    );
+  const change = { spec: { conclude: how } };
+  if (call.switches["dry-run"]) {
+    if (call.switches["dry-run"] === "server") await api.dryRunPatch(toObjectRef(waiting), change);
+    call.output.show({ ...waiting, spec: { ...waiting.spec, ...change.spec } }, () => [
+      `would set spec.conclude to ${how} on MySQLRestore ${waiting.metadata.name}`,
+    ]);
+    return CLI_EXIT_CODES.done;
+  }
+  call.output.printNotice(
+    how === "accept"
+      ? `This permanently deletes the data that cluster ${name} had before the restore.`
+      : `This returns cluster ${name} to its data from before the restore. Everything written since the restore is lost.`,
+  );
+  await confirmByTypingName(call, name);
+  const patched = await api.patch<MySQLRestore>(toObjectRef(waiting), change);
+  if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
+  const ended = await waitForCompletion(call, patched, { getProgress: getRestoreConclusionProgress });
+  if (ended) call.output.show(ended.last ?? patched, () => [ended.result]);
+  return CLI_EXIT_CODES.done;
+}

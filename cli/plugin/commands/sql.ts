@@ -1,0 +1,83 @@
+import { resolveClusterArgument } from "../framework/clusters";
+import { buildKubectlConnectionFlags, runKubectl } from "../framework/kubectl";
+import type { GlobalFlagValues, FlagDefinitions } from "../framework/flags";
+import { defineCommand, type CommandInvocation } from "../framework/command";
+import {
+  SQL_SESSION_ACCOUNTS,
+  buildMysqlClientCommand,
+  selectSqlSessionTarget,
+  type SqlSessionAccount,
+} from "../sql/session";
+
+const isAccount = (name: string | undefined): name is SqlSessionAccount =>
+  (SQL_SESSION_ACCOUNTS as readonly (string | undefined)[]).includes(name);
+
+const FLAGS = {
+  account: {
+    type: "string",
+    short: "u",
+    value: "ACCOUNT",
+    choices: SQL_SESSION_ACCOUNTS,
+    defaultText: "app",
+    help: "MySQL account to log in as.",
+  },
+  replica: { type: "boolean", help: "Connect to a replica instead of the primary." },
+  instance: { type: "string", value: "INSTANCE", help: "Connect to this instance, for example shop-2." },
+} as const satisfies FlagDefinitions;
+
+export const sqlCommand = defineCommand({
+  name: "sql",
+  help: "Open a mysql client in the cluster",
+  words: [{ name: "CLUSTER", optional: true }],
+  switches: FLAGS,
+  rest: "MYSQL_ARGS...",
+  description: [
+    "Arguments after -- are passed to mysql. With -o, the command prints the selected pod instead of connecting.",
+    "Unless --account is given, --as=root and --as=app select the MySQL account. Any other --as value impersonates a Kubernetes user.",
+  ],
+  examples: `
+# Connect to the primary of shop with the application account
+kubectl porpoise sql shop
+# Connect as root
+kubectl porpoise sql shop --as root
+# Run a query on a replica
+kubectl porpoise sql shop --replica -- -e 'SELECT count(*) FROM orders'
+# Run a script
+kubectl porpoise sql shop < changes.sql`,
+  async run(call) {
+    const { account, common } = resolveAccount(call);
+    // Connect with the adjusted flags, so that a MySQL account in --as is not impersonated in Kubernetes.
+    const connection = await call.world.connect(common, (text) => call.output.printNotice(text));
+    const connected = { ...call, common, connect: async () => connection };
+    const cluster = await resolveClusterArgument(connected, call.words[0]);
+    const { replica, instance } = call.switches;
+    const session = selectSqlSessionTarget(cluster, { account, replica, instance });
+    const { namespace } = cluster.metadata;
+    if (call.output.format !== undefined) {
+      const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: session.pod, namespace } };
+      return call.output.show(pod, () => [`${session.pod}   ${session.instance}   ${session.role}`]);
+    }
+    const terminal =
+      call.world.inputIsTerminal && call.world.out.isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
+    const exec = [
+      "exec",
+      ...(await buildKubectlConnectionFlags(connected)),
+      `--namespace=${namespace}`,
+      ...terminal,
+    ];
+    return runKubectl(call.world, [
+      ...[...exec, session.pod, "--container=mysql", "--"],
+      ...buildMysqlClientCommand(session, call.rest),
+    ]);
+  },
+});
+
+function resolveAccount({ switches, common }: CommandInvocation<typeof FLAGS>): {
+  readonly account: SqlSessionAccount;
+  readonly common: GlobalFlagValues;
+} {
+  if (isAccount(switches.account)) return { account: switches.account, common };
+  return isAccount(common.as)
+    ? { account: common.as, common: { ...common, as: undefined } }
+    : { account: "app", common };
+}

@@ -1,0 +1,27 @@
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../actions/operations";
+import { resolveClusterArgument } from "../framework/clusters";
+import { defineCommand } from "../framework/command";
+
+export const stopClusterCommand = defineCommand({
+  name: "stop",
+  help: "Stop a cluster, keeping its volumes, Secrets and Services",
+  words: [{ name: "CLUSTER" }],
+  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  examples: `
+# Stop all pods of the cluster shop
+kubectl porpoise stop shop`,
+  async run(call) {
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const details = { type: "stop", ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});

@@ -1,0 +1,47 @@
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../actions/operations";
+import { resolveClusterArgument } from "../framework/clusters";
+import { defineCommand } from "../framework/command";
+
+export const upgradeMysqlCommand = defineCommand({
+  name: "upgrade",
+  help: "Upgrade a cluster to another MySQL version",
+  words: [{ name: "CLUSTER" }, { name: "VERSION" }],
+  switches: {
+    check: {
+      type: "boolean",
+      help: "Only check whether the cluster uses features that the new version has removed.",
+    },
+    image: {
+      type: "string",
+      value: "IMAGE",
+      help: "Image of the new version, for a cluster that uses a custom image.",
+    },
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
+  },
+  description: ["If the first instance does not start with the new version, the upgrade is rolled back."],
+  examples: `
+# Check whether the cluster shop can be upgraded to MySQL 9.7
+kubectl porpoise upgrade shop 9.7 --check
+# Upgrade it
+kubectl porpoise upgrade shop 9.7
+# Upgrade with a custom image
+kubectl porpoise upgrade shop 9.7.5 --image=registry.example.com/mysql:9.7.5`,
+  async run(call) {
+    const [name, version = ""] = call.words;
+    const { check, image } = call.switches;
+    const cluster = await resolveClusterArgument(call, name);
+    const how = { version, ...(image !== undefined && { image }), ...(check && { checkOnly: true }) };
+    const details = { type: "upgrade", upgrade: how, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});

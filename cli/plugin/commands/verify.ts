@@ -1,0 +1,36 @@
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../actions/operations";
+import { resolveClusterArgument } from "../framework/clusters";
+import { defineCommand } from "../framework/command";
+
+export const verifyCommand = defineCommand({
+  name: "verify",
+  help: "Check that all instances have the same data",
+  words: [{ name: "CLUSTER", optional: true }],
+  switches: {
+    database: { type: "string", value: "NAME", multiple: true, help: "Compare only this database." },
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
+  },
+  description: ["Applications can keep writing during the comparison."],
+  examples: `
+# Compare all databases of the cluster shop, allowing up to 12 hours
+kubectl porpoise verify shop --timeout=12h
+# Compare one database
+kubectl porpoise verify shop --database=orders`,
+  async run(call) {
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const { database } = call.switches;
+    const some = database.length > 0 && { verify: { databases: [...database] } };
+    const details = { type: "verify", ...some, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});

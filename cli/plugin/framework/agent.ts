@@ -1,0 +1,78 @@
+/** Calls an agent from inside its own pod, where a client certificate that agents accept is mounted. */
+import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
+import { AGENT_PORT } from "../../../api/wire/agent";
+import { POD_PATHS } from "../../../api/wire/paths";
+import { buildKubectlConnectionFlags, captureKubectlOutput } from "./kubectl";
+import type { CommandInvocation } from "./command";
+
+/**
+ * Returns a script for the pod's Node.js. It reads the request body from standard input, because arguments
+ * are visible to other processes.
+ *
+ * @param tls the directory that holds the agent's certificate
+ */
+export const buildAgentRequestScript = (tls: string, port: number): string => `
+const [host, path] = process.argv.slice(1);
+const file = (name) => require("node:fs").readFileSync("${tls}/" + name);
+const text = (stream, then) => {
+  let all = "";
+  stream.setEncoding("utf8").on("data", (part) => (all += part)).on("end", () => then(all));
+};
+text(process.stdin, (body) => {
+  const options = {
+    host: "127.0.0.1", port: ${port}, servername: host, path, method: body === "" ? "GET" : "POST",
+    key: file("tls.key"), cert: file("tls.crt"), ca: file("ca.crt"),
+    headers: { host, "content-type": "application/json" },
+  };
+  const request = require("node:https").request(options, (answer) => text(answer, (all) => process.stdout.write(all)));
+  request.on("error", (error) => { console.error(error.message); process.exit(1); });
+  request.end(body);
+});`;
+
+export interface ClusterMemberRef {
+  readonly cluster: string;
+  readonly namespace: string;
+  readonly instance: string;
+}
+
+/**
+ * Returns the agent's response, even if it is an error. Sends a GET if there is no body.
+ * @throws if the agent cannot be reached
+ */
+export async function callAgentViaExec(
+  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  member: ClusterMemberRef,
+  { path, body }: { readonly path: string; readonly body?: object },
+): Promise<unknown> {
+  const { cluster, namespace, instance } = member;
+  const into = [
+    `--namespace=${namespace}`,
+    "--stdin",
+    resourceNames.pod(instance),
+    "--container=mysql",
+    "--",
+  ];
+  const script = buildAgentRequestScript(POD_PATHS.agentTls, AGENT_PORT);
+  const program = [
+    `${POD_PATHS.bin}/node`,
+    "-e",
+    script,
+    buildInstanceHostname(cluster, instance, namespace),
+    path,
+  ];
+  const words = [
+    "exec",
+    ...(await buildKubectlConnectionFlags(call)),
+    "--request-timeout=30s",
+    ...into,
+    ...program,
+  ];
+  const { code, out, err } = await captureKubectlOutput(
+    call.world,
+    words,
+    body === undefined ? "" : JSON.stringify(body),
+  );
+  if (code !== 0 || out === "")
+    throw new Error(err.trim().split("\n").at(-1) || `kubectl exited with code ${code}`);
+  return JSON.parse(out);
+}

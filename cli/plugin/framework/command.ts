@@ -1,0 +1,123 @@
+/** Types for defining and invoking commands. */
+import type { KubeClient, KubeWatchSource } from "../../../lib/kube/port";
+import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
+import type { TextLineListener } from "../../../lib/kube/stream";
+import type { CommandOutput, CliOutputStream } from "./output";
+import type { CliProgram } from "./program";
+import type { GlobalFlagValues, FlagDefinitions, FlagValues } from "./flags";
+
+/** A positional argument. Its name is shown in the usage line and selects the completion candidates. */
+export interface PositionalArgument {
+  readonly name:
+    | "CLUSTER"
+    | "INSTANCE"
+    | "OPTION"
+    | "COMMAND"
+    | "SHELL"
+    | "VERSION"
+    | "BACKUP"
+    | "OPERATION"
+    | "USER"
+    | "ACTION";
+  readonly optional?: true;
+  /** The argument can be repeated. Only the last argument can have this. */
+  readonly many?: true;
+  readonly choices?: readonly string[];
+}
+
+export interface CliCommand<S extends FlagDefinitions = FlagDefinitions> {
+  readonly name: string;
+  /** A one-line summary, without a final full stop. */
+  readonly help: string;
+  /** The positional arguments. */
+  readonly words?: readonly PositionalArgument[];
+  /** The command's own flags. */
+  readonly switches: S;
+  /** The placeholder for the arguments after `--`. If absent, none are accepted. */
+  readonly rest?: string;
+  /** The paragraphs that follow the summary in the help. They are wrapped when printed. */
+  readonly description?: readonly string[];
+  /** Example command lines, each preceded by a `#` comment. */
+  readonly examples?: string;
+  /** Omits a command that is meant for other programs from the help and from completion. */
+  readonly hidden?: true;
+  /** Returns the exit code, or nothing for success. Any error that it throws is printed as one line. */
+  run(call: CommandInvocation<S>): Promise<number | void>;
+}
+
+/** Preserves the types of the flags, so that `call.switches.watch` is a boolean, for example. */
+export const defineCommand = <const S extends FlagDefinitions>(definition: CliCommand<S>): CliCommand<S> =>
+  definition;
+
+/** A Kubernetes client that uses the user's credentials. */
+export interface CliKubeClient extends KubeClient, Pick<KubeWatchSource, "page" | "watch"> {
+  /** A server-side dry run of `create`. Returns the object as it would be stored. */
+  dryRunCreate<T extends KubeObject>(object: T): Promise<T>;
+  /** A server-side dry run of `patch`. */
+  dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T>;
+  /** A server-side dry run of `delete`. */
+  dryRunDelete(ref: KubeObjectRef): Promise<void>;
+  log(pod: KubeObjectRef, query: Readonly<Record<string, string>>, listener: TextLineListener): Promise<void>;
+  /** Reads JSON from a path that is not a resource, such as /version. */
+  read(path: string, timeoutMs?: number): Promise<unknown>;
+  /** Reads plain text, such as a pod's metrics. */
+  text(path: string, timeoutMs?: number): Promise<string>;
+}
+
+/** A Kubernetes client with the selected namespace and context. */
+export interface KubeconfigConnection {
+  readonly api: CliKubeClient;
+  /** The value of -n, otherwise the context's namespace, otherwise "default". */
+  readonly namespace: string;
+  readonly context: string;
+  /** All contexts in the kubeconfig. */
+  readonly contexts: readonly string[];
+}
+
+export interface CommandInvocation<S extends FlagDefinitions = FlagDefinitions> {
+  /** The positional arguments. */
+  readonly words: readonly string[];
+  /** The arguments after `--`. */
+  readonly rest: readonly string[];
+  readonly switches: FlagValues<S>;
+  readonly common: GlobalFlagValues;
+  readonly output: CommandOutput;
+  readonly world: CliHost;
+  /**
+   * Connects on first use, so that commands that work offline need no kubeconfig.
+   * @throws CliError
+   */
+  connect(): Promise<KubeconfigConnection>;
+}
+
+export interface CapturedProcessOutput {
+  readonly code: number;
+  readonly out: string;
+  readonly err: string;
+}
+
+/** The terminal, clock, processes and files that commands use. Tests substitute a fake. */
+export interface CliHost {
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly out: CliOutputStream;
+  readonly err: CliOutputStream;
+  readonly inputIsTerminal: boolean;
+  nowMs(): number;
+  /** Aborted on Ctrl-C. */
+  readonly signal: AbortSignal;
+  /** Sleeps, but returns early if `signal` is aborted. */
+  pause(ms: number): Promise<void>;
+  /** Reads one line from the user. Returns undefined if there is no terminal. */
+  prompt(question: string): Promise<string | undefined>;
+  /** Runs a program on the user's terminal and returns its exit code. */
+  run(program: string, words: readonly string[]): Promise<number>;
+  /** Runs a program with `input` as its standard input, and captures its output. */
+  capture(program: string, words: readonly string[], input: string): Promise<CapturedProcessOutput>;
+  /** Writes a new file that only its owner can read. Returns false if the file already exists. */
+  save(path: string, content: Buffer): Promise<boolean>;
+  /** @param warned receives admission warnings */
+  connect(common: GlobalFlagValues, warned: (text: string) => void): Promise<KubeconfigConnection>;
+  readonly program: CliProgram;
+  /** The available commands, for help and completion. */
+  readonly verbs: readonly CliCommand[];
+}

@@ -1,0 +1,113 @@
+/** Parses a command's arguments and flags. */
+import { parseArgs, type ParseArgsConfig } from "node:util";
+import { parseDurationMs } from "../../../api/kinds/duration";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { createUsageError } from "./errors";
+import {
+  GLOBAL_FLAGS,
+  type GlobalFlagValues,
+  type FlagDefinition,
+  type FlagDefinitions,
+  type FlagValues,
+} from "./flags";
+import type { CliCommand } from "./command";
+
+export interface ParsedCommandLine {
+  readonly words: readonly string[];
+  readonly rest: readonly string[];
+  readonly common: GlobalFlagValues;
+  readonly own: FlagValues<FlagDefinitions>;
+}
+
+/**
+ * Parses everything after the command name.
+ * @throws CliError that names the invalid argument or flag
+ */
+export function parseCommandLine(command: CliCommand, line: readonly string[]): ParsedCommandLine {
+  const { values, words, rest } = splitArguments({ ...GLOBAL_FLAGS, ...command.switches }, line);
+  const read = <S extends FlagDefinitions>(switches: S): FlagValues<S> =>
+    Object.fromEntries(
+      Object.entries(switches).map(([name, flag]) => [name, readFlagValue(name, flag, values[name])]),
+    ) as FlagValues<S>;
+  const common = read(GLOBAL_FLAGS);
+  if (!common.help) {
+    validatePositionals(command, words);
+    if (rest.length > 0 && command.rest === undefined)
+      throw createUsageError(`${command.name} does not accept arguments after --`);
+  }
+  return { words, rest, common, own: read(command.switches) };
+}
+
+type Values = Readonly<Record<string, undefined | string | boolean | readonly (string | boolean)[]>>;
+
+function splitArguments(
+  flags: FlagDefinitions,
+  line: readonly string[],
+): { readonly values: Values; readonly words: readonly string[]; readonly rest: readonly string[] } {
+  const options: NonNullable<ParseArgsConfig["options"]> = Object.fromEntries(
+    Object.entries(flags).map(([name, { type, short, multiple }]) => [
+      name,
+      { type, multiple: multiple ?? false, ...(short !== undefined && { short }) },
+    ]),
+  );
+  const end = line.indexOf("--");
+  const [before, rest] = end < 0 ? [line, []] : [line.slice(0, end), line.slice(end + 1)];
+  try {
+    const { values, positionals } = parseArgs({
+      args: normaliseFlags(flags, before),
+      options,
+      allowPositionals: true,
+    });
+    return { values, words: positionals, rest };
+  } catch (error) {
+    const [sentence = ""] = getErrorMessage(error).split(/\. |\n/);
+    throw createUsageError(sentence.replace(/^Unknown option/, "unknown flag").replace(/^Option/, "flag"));
+  }
+}
+
+/** Rewrites forms that kubectl accepts and parseArgs does not: `--watch=false`, `-v=6`, a bare `--dry-run`. */
+function normaliseFlags(flags: FlagDefinitions, line: readonly string[]): string[] {
+  return line.flatMap((word) => {
+    const [, flag, value] = /^(-[^=]+)(?:=(.*))?$/s.exec(word) ?? [];
+    const found = Object.entries(flags).find(
+      ([name, { short }]) => flag === `--${name}` || (short !== undefined && flag === `-${short}`),
+    );
+    if (!found) return [word];
+    const [name, { type, optionalValue }] = found;
+    if (optionalValue) return value === "false" || value === "none" ? [] : [`--${name}=${value ?? "true"}`];
+    if (value === undefined) return [word];
+    if (type === "boolean" && value === "false") return [];
+    return [type === "boolean" && value === "true" ? `--${name}` : `--${name}=${value}`];
+  });
+}
+
+function readFlagValue(name: string, flag: FlagDefinition, value: Values[string]): unknown {
+  if (flag.type === "boolean") return value ?? false;
+  if (flag.optionalValue && value === "true") return value;
+  const each = value === undefined ? [] : [value].flat();
+  const wrong = each.find((text) => flag.choices && !flag.choices.includes(String(text)));
+  if (wrong !== undefined)
+    throw createUsageError(
+      `--${name} must be one of ${flag.choices?.join(", ")}; got ${JSON.stringify(wrong)}`,
+    );
+  return flag.multiple ? each : value;
+}
+
+function validatePositionals({ name, words: known = [] }: CliCommand, words: readonly string[]): void {
+  const missing = known.find((word, at) => !word.optional && words[at] === undefined);
+  if (missing) throw createUsageError(`${name} requires the argument ${missing.name}`);
+  const extra = known.at(-1)?.many ? undefined : words[known.length];
+  if (extra !== undefined) throw createUsageError(`unexpected argument ${JSON.stringify(extra)} for ${name}`);
+}
+
+/**
+ * As in kubectl, a number without a unit means seconds.
+ * @throws CliError if the duration is invalid
+ */
+export function parseDurationFlagMs(name: string, text: string): number {
+  try {
+    return /^\d+$/.test(text) ? Number(text) * 1_000 : parseDurationMs(text);
+  } catch (error) {
+    throw createUsageError(`--${name}: ${getErrorMessage(error)}`);
+  }
+}

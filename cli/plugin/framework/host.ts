@@ -1,0 +1,63 @@
+/**
+ * The real terminal and processes. Modules that few commands need are loaded on demand, which halves the
+ * plugin's startup time.
+ */
+import { writeFileSync } from "node:fs";
+import { setTimeout as wait } from "node:timers/promises";
+import type { CliOutputStream } from "./output";
+import type { CliProgram } from "./program";
+import type { CliCommand, CliHost } from "./command";
+
+const wrapStream = (stream: NodeJS.WriteStream): CliOutputStream => ({
+  write: (text) => void stream.write(text),
+  get isTerminal() {
+    return stream.isTTY === true;
+  },
+  get columns() {
+    return stream.isTTY ? stream.columns : undefined;
+  },
+});
+
+export function createCliHost(program: CliProgram, verbs: readonly CliCommand[]): CliHost {
+  const interrupt = new AbortController();
+  // A second Ctrl-C gets the default handler, which terminates the process.
+  process.once("SIGINT", () => interrupt.abort());
+  // EPIPE means that the reader, such as `head`, has closed the pipe.
+  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    if (error.code === "EPIPE") process.exit(0);
+    throw error;
+  });
+  const { signal } = interrupt;
+  return {
+    environment: process.env,
+    out: wrapStream(process.stdout),
+    err: wrapStream(process.stderr),
+    get inputIsTerminal() {
+      return process.stdin.isTTY === true;
+    },
+    nowMs: Date.now,
+    signal,
+    pause: (ms) => wait(ms, undefined, { signal }).catch(() => undefined),
+    prompt: async (question) => (await import("./prompt")).promptOnTerminal(question, signal),
+    run: async (command, words) => (await import("./processes")).runInteractiveProcess(command, words),
+    capture: async (command, words, input) =>
+      (await import("./processes")).captureProcessOutput(command, words, input),
+    save,
+    connect: async (common, warned) => {
+      const { connectWithKubeconfig } = await import("./kubeconfig");
+      return connectWithKubeconfig(common, process.env, { warned, ...program });
+    },
+    program,
+    verbs,
+  };
+}
+
+async function save(path: string, content: Buffer): Promise<boolean> {
+  try {
+    writeFileSync(path, content, { flag: "wx", mode: 0o600 });
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
+    throw error;
+  }
+}

@@ -1,0 +1,48 @@
+/** Connects to the API server that kubectl would use, with the same credentials. */
+import { HttpKubeClient, type KubeClientOptions } from "../../../lib/kube/client";
+import { applyProxyEnvironment } from "../../../lib/kube/connection";
+import { KubeconfigCredentials } from "../kubeconfig/credentials";
+import { resolveKubeconfig, type EnvironmentVariables } from "../kubeconfig/resolve";
+import { parseDurationFlagMs } from "./commandLine";
+import { createUsageError } from "./errors";
+import type { CliProgram } from "./program";
+import type { GlobalFlagValues } from "./flags";
+import type { KubeconfigConnection } from "./command";
+
+/** `warned` receives admission warnings and the output of -v. */
+type Caller = Pick<CliProgram, "fieldManager"> & { readonly warned: (text: string) => void };
+
+/** The level from which kubectl logs requests, too. Headers and bodies are never logged here. */
+const REQUEST_LEVEL = 6;
+const UNAUTHORIZED = 401;
+
+/** @throws CliError if the kubeconfig or the flags are invalid */
+export function connectWithKubeconfig(
+  common: GlobalFlagValues,
+  environment: EnvironmentVariables,
+  { fieldManager, warned }: Caller,
+): KubeconfigConnection {
+  const { v: verbosity = "0", "request-timeout": timeout } = common;
+  if (!/^\d+$/.test(verbosity)) throw createUsageError(`-v must be a number, such as 6; got ${verbosity}`);
+  const log = (level: number, text: string): void => {
+    if (Number(verbosity) >= level) warned(text);
+  };
+  const target = resolveKubeconfig(common, environment);
+  const { namespace, contexts, files } = target;
+  const context = target.context || "(none)";
+  const { origin } = new URL(target.cluster.server);
+  for (const file of files) log(1, `Loaded kubeconfig ${file}`);
+  log(1, `Using context ${context}, server ${origin}, namespace ${namespace}`);
+  const credentials = new KubeconfigCredentials(target, environment);
+  applyProxyEnvironment(credentials, environment);
+  const options: KubeClientOptions = {
+    warned,
+    ...(timeout !== undefined && { timeoutMs: parseDurationFlagMs("request-timeout", timeout) }),
+    onRequest: (request) => log(REQUEST_LEVEL, request),
+    onResponse: (request, status, elapsedMs) => {
+      log(REQUEST_LEVEL, `${request}: ${status} in ${elapsedMs} ms`);
+      if (status === UNAUTHORIZED) credentials.plugin?.invalidate();
+    },
+  };
+  return { api: new HttpKubeClient(credentials, fieldManager, options), namespace, context, contexts };
+}

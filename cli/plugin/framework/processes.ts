@@ -1,0 +1,37 @@
+/** Runs child processes. */
+import { spawn } from "node:child_process";
+import { constants } from "node:os";
+import type { CapturedProcessOutput } from "./command";
+
+/** Runs a program on the user's terminal and returns its exit code. */
+export function runInteractiveProcess(program: string, args: readonly string[]): Promise<number> {
+  return new Promise((resolve, reject) => {
+    // The child handles Ctrl-C. For example, mysql uses it to cancel a statement.
+    const ignored = (): void => undefined;
+    process.on("SIGINT", ignored);
+    const child = spawn(program, args, { stdio: "inherit" });
+    child.on("error", reject);
+    child.on("close", (code, signal) => {
+      process.off("SIGINT", ignored);
+      resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal]));
+    });
+  });
+}
+
+/** @param input the text for the program's standard input */
+export function captureProcessOutput(
+  program: string,
+  args: readonly string[],
+  input: string,
+): Promise<CapturedProcessOutput> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, { stdio: "pipe" });
+    const texts = { out: "", err: "" };
+    child.stdout.setEncoding("utf8").on("data", (text: string) => void (texts.out += text));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => void (texts.err += text));
+    child.on("error", reject);
+    child.on("close", (code) => resolve({ code: code ?? 128, ...texts }));
+    // The child may exit without reading its input.
+    child.stdin.on("error", () => undefined).end(input);
+  });
+}

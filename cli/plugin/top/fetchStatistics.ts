@@ -1,0 +1,29 @@
+/** Fetches query statistics from a member's agent. */
+import { parseWireMessage } from "../../../api/wire/schema";
+import { TOP_STATEMENTS_SCHEMA, type TopStatementsReport } from "../../../api/wire/statements";
+import { callAgentViaExec, type ClusterMemberRef } from "../framework/agent";
+import { CliError } from "../framework/errors";
+import type { CommandInvocation } from "../framework/command";
+import { extractAgentErrorReason } from "./page";
+
+/** @throws CliError if no statistics are available */
+export async function fetchQueryStatistics(
+  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  member: ClusterMemberRef,
+): Promise<TopStatementsReport> {
+  const answer = await callAgentViaExec(call, member, { path: "/v1/statements" });
+  const refusal = extractAgentErrorReason(answer);
+  // Released agents that lack this endpoint report it only as text.
+  if (refusal?.startsWith("no GET"))
+    throw new CliError(
+      `the agent of ${member.instance} is too old to collect query statistics; update it with spec.update.agent: now`,
+    );
+  if (refusal !== undefined)
+    throw new CliError(`cannot read query statistics from ${member.instance}: ${refusal}`);
+  const statistics = parseWireMessage(TOP_STATEMENTS_SCHEMA, answer);
+  if (typeof statistics === "string")
+    throw new CliError(`unexpected response from the agent of ${member.instance}: ${statistics}`);
+  if (statistics.isOff)
+    throw new CliError(`no query statistics are available on ${member.instance}: performance_schema is off`);
+  return statistics;
+}

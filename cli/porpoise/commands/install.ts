@@ -1,0 +1,114 @@
+import {
+  CONTROLLER_DEPLOYMENT_NAME,
+  type InstallOptions,
+  type KubernetesManifest,
+} from "../../install/manifest";
+import { CLI_EXIT_CODES, CliError } from "../../plugin/framework/errors";
+import { formatYamlDocuments } from "../../plugin/framework/output";
+import type { FlagDefinitions } from "../../plugin/framework/flags";
+import { defineCommand, type CommandInvocation, type CliCommand } from "../../plugin/framework/command";
+import { addDetectedApiServerPorts } from "../installation/apiPorts";
+import { deployOperator, inheritInstalledSettings, assertNamespacesExist } from "../installation/deploy";
+import {
+  describeReleaseChange,
+  fetchInstalledRelease,
+  getReleaseFromDeployment,
+} from "../installation/release";
+import { assertInstallPermissions } from "../installation/permissions";
+import type { InstallableRelease } from "../product";
+import {
+  INSTALL_FLAGS,
+  overrideEnvWithFlags,
+  parseInstallSettings,
+  type InstallFlagValues,
+} from "../settings";
+
+const FLAGS = {
+  "dry-run": { type: "boolean", help: "Print the manifests instead of applying them." },
+  ...INSTALL_FLAGS,
+} as const satisfies FlagDefinitions;
+
+/** `install` and `upgrade` do the same, except that `upgrade` fails if Porpoise is not installed. */
+export const buildInstallCommand = (product: InstallableRelease): CliCommand =>
+  defineCommand({
+    name: "install",
+    help: "Install or upgrade the operator",
+    switches: FLAGS,
+    description: [
+      "Each setting can also be given as an environment variable, for example PORPOISE_MYSQL_IMAGE for --mysql-image.",
+    ],
+    examples: `
+# Install Porpoise in the current context
+porpoise install
+# Write the manifests for GitOps or kubectl apply --server-side, without contacting a cluster
+porpoise install --dry-run > porpoise.yaml
+# Watch only two namespaces
+porpoise install --namespaces=retail,shop`,
+    run: (call) => run(call, product),
+  }) as CliCommand;
+
+export const buildOperatorUpgradeCommand = (product: InstallableRelease): CliCommand =>
+  defineCommand({
+    name: "upgrade",
+    help: "Upgrade the installed operator to this release",
+    switches: FLAGS,
+    description: [
+      "The upgrade does not restart MySQL. Only the webhook port and the image that runs Porpoise are carried over, so repeat any other settings that you installed with.",
+    ],
+    examples: `
+# Upgrade Porpoise in the current context
+porpoise upgrade
+# Upgrade an installation that watches two namespaces
+porpoise upgrade --namespaces=retail,shop`,
+    run: async (call) => {
+      const { api } = await call.connect();
+      if (!(await fetchInstalledRelease(api)))
+        throw new CliError(
+          'Porpoise is not installed in this Kubernetes cluster; run "porpoise install"',
+          CLI_EXIT_CODES.absent,
+        );
+      return run(call, product);
+    },
+  }) as CliCommand;
+
+async function run(call: CommandInvocation<typeof FLAGS>, product: InstallableRelease): Promise<void> {
+  const { "dry-run": isDryRun, ...settings } = call.switches;
+  if (!isDryRun) return installOperator(call, settings, product);
+  const options = parseInstallSettings(overrideEnvWithFlags(settings, call.world.environment));
+  const manifests = [...product.buildManifests(options)];
+  return call.output.show(manifests, () => formatYamlDocuments(manifests).trimEnd().split("\n"));
+}
+
+export async function installOperator(
+  { connect, output, world }: Pick<CommandInvocation, "connect" | "output" | "world">,
+  settings: InstallFlagValues,
+  { buildManifests: manifestsFor }: InstallableRelease,
+): Promise<void> {
+  const environment = overrideEnvWithFlags(settings, world.environment);
+  const options = parseInstallSettings(environment);
+  const { api, context } = await connect();
+  const print = (line: string): void => output.printLines([line]);
+  await assertInstallPermissions(api, context);
+  const kept = await inheritInstalledSettings(api, options, environment);
+  const desired = await addDetectedApiServerPorts(api, kept, environment["PORPOISE_API_SERVER_PORTS"]);
+  await assertNamespacesExist(api, desired.namespaces);
+  const manifests = manifestsFor(desired);
+  print(
+    `context ${context}: ${describeReleaseChange(await fetchInstalledRelease(api), getReleaseFromDeployment(findControllerDeployment(manifests)))}`,
+  );
+  await deployOperator(api, manifests, print);
+  print(
+    `Porpoise is installed${describeWatchedNamespaces(desired)}. Next, apply a MySQLCluster, for example examples/cluster.yaml`,
+  );
+}
+
+const describeWatchedNamespaces = ({ namespaces }: InstallOptions): string =>
+  namespaces.length > 0 ? ` and watches ${namespaces.join(", ")}` : "";
+
+function findControllerDeployment(manifests: readonly KubernetesManifest[]): KubernetesManifest {
+  const found = manifests.find(
+    ({ kind, metadata }) => kind === "Deployment" && metadata.name === CONTROLLER_DEPLOYMENT_NAME,
+  );
+  if (!found) throw new Error(`the manifest has no Deployment ${CONTROLLER_DEPLOYMENT_NAME}`);
+  return found;
+}

@@ -1,0 +1,466 @@
+/**
+ * The controller's client for the agents' API. It uses mutual TLS with the cluster's CA, and a default
+ * timeout of one second.
+ */
+import https from "node:https";
+import { createSecureContext } from "node:tls";
+import type { AccountsReport } from "../../api/wire/accountsReport";
+import type { PasswordsResponse, PasswordsRequest } from "../../api/wire/passwords";
+import type { UpgradeFinding } from "../../api/wire/upgradeCheck";
+import type { DataVerificationReport, DataVerificationRequest } from "../../api/wire/verification";
+import type { DesiredAccounts } from "../../api/wire/users";
+import { AGENT_PORT } from "../../api/wire/agent";
+import type { ClusterIntent, IntentResponse } from "../../api/wire/intent";
+import type { MemberStatus } from "../../api/wire/memberStatus";
+import type {
+  QuorumRecoveryResult,
+  QuorumRecoveryPlan,
+  QuorumRecoveryRequest,
+} from "../../api/wire/recovery";
+import type { AgentUpdateResponse } from "../../api/wire/agentUpdate";
+import type { SwitchoverRequest, SwitchoverResponse } from "../../api/wire/transfer";
+import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../api/wire/restore";
+import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
+import {
+  parseAccountsReport,
+  parseUpgradeCheckResponse,
+  parseIntentResponse,
+  parsePasswordsResponse,
+  parseRecoveryResultResponse,
+  parseRecoveryPlanResponse,
+  parseAgentUpgradeResponse,
+  parseRestoreResponse,
+  parseSiteResponse,
+  parseMemberStatusResponse,
+  parseSwitchoverResponse,
+  parseVerificationResponse,
+  parseAgentErrorReason,
+} from "./parseResponses";
+import { sendHttpsRequest } from "../httpRequest";
+import { buildInstanceHostname } from "../../api/kinds/names";
+import { getErrorMessage } from "../errorMessage";
+
+/** PEM-encoded. The controller presents the agents' own certificate. */
+export interface AgentTlsCredentials {
+  readonly certificate: string;
+  readonly key: string;
+  readonly authority: string;
+}
+
+export interface AgentAddress {
+  /** The pod IP. A DNS name that did not exist yet would be cached as missing. */
+  readonly ip: string;
+  /** Name that the agent's certificate must have. */
+  readonly host: string;
+}
+
+/** Returns undefined while the instance's pod has no address. */
+export function getAgentAddress(
+  { name, namespace }: { readonly name: string; readonly namespace: string },
+  instance: { readonly name: string; readonly pod?: { readonly ip?: string } },
+): AgentAddress | undefined {
+  const ip = instance.pod?.ip ?? "";
+  return ip === "" ? undefined : { ip, host: buildInstanceHostname(name, instance.name, namespace) };
+}
+
+export interface AgentClient {
+  /** @throws if the agent does not respond in time. */
+  status(address: AgentAddress, credentials: AgentTlsCredentials): Promise<MemberStatus>;
+  /** Returns the generation that the agent now has, which may be newer than the one sent. */
+  putIntent(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    intent: ClusterIntent,
+  ): Promise<IntentResponse>;
+  /** Requests a switchover from the leader. A rejection is returned with its reason, not thrown. */
+  transfer(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: SwitchoverRequest,
+  ): Promise<SwitchoverResponse>;
+  /** Replaces the agent's bundle while mysqld keeps running. @throws with the agent's reason. */
+  upgradeAgent(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    bundle: AgentBundle,
+  ): Promise<AgentUpdateResponse>;
+  /**
+   * Runs a step of an in-place restore on the member's volume. A rejection is returned.
+   * @throws if it is unknown whether the agent received the request.
+   */
+  restore(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: InPlaceRestoreRequest,
+  ): Promise<InPlaceRestoreResponse | { readonly refused: string }>;
+  /**
+   * Lists the features that the member's accounts and data use and that the given MySQL series has removed.
+   * @throws AgentTooOldError
+   */
+  checkUpgrade(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    series: string,
+  ): Promise<readonly UpgradeFinding[]>;
+  /**
+   * Plans a recovery from quorum loss: what this member has and what may be lost. A rejection is returned
+   * with its reason.
+   */
+  planRecovery(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+  ): Promise<QuorumRecoveryPlan | { readonly refused: string }>;
+  /**
+   * Executes the recovery plan with this token. @throws if it is unknown whether the agent received the
+   * request.
+   */
+  recover(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    token: string,
+  ): Promise<QuorumRecoveryResult | { readonly refused: string }>;
+  /**
+   * Starts comparing all members' data, or reports the progress. A rejection is returned. @throws
+   * AgentTooOldError
+   */
+  verify(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: DataVerificationRequest,
+  ): Promise<DataVerificationReport | { readonly refused: string }>;
+  /**
+   * Sends a promotion step to the leader of a source or replica cluster.
+   * @throws AgentTooOldError, or an error with the agent's reason.
+   */
+  sendSiteCommand(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    request: WriterRoleRequest,
+  ): Promise<WriterRoleResponse>;
+  /** Returns the leader's report on the `count` declared accounts and databases. @throws AgentTooOldError */
+  accounts(address: AgentAddress, credentials: AgentTlsCredentials, count: number): Promise<AccountsReport>;
+  /**
+   * Sends the declared accounts and databases to the leader.
+   * @throws AgentTooOldError, or an error with the agent's reason if it is not the leader.
+   */
+  putAccounts(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: DesiredAccounts,
+  ): Promise<AccountsReport>;
+  /** Sends further passwords of declared accounts to a member. @throws AgentTooOldError */
+  putPasswords(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    passwords: PasswordsRequest,
+  ): Promise<PasswordsResponse>;
+}
+
+/** The agent's release does not support the request (api/wire/earlierReleases.ts). */
+export class AgentTooOldError extends Error {}
+
+/** The agent bundle of this release. */
+export interface AgentBundle {
+  readonly code: Buffer;
+  /** Hex. */
+  readonly sha256: string;
+}
+
+/** Adds the agent's name to any parse error. */
+function parseResponse<T>({ host }: AgentAddress, what: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw new Error(`invalid ${what} response from ${host}: ${getErrorMessage(error)}`, { cause: error });
+  }
+}
+
+/** A healthy agent responds in milliseconds. Waiting longer for an unhealthy one would delay the others. */
+const CALL_TIMEOUT_MS = 1_000;
+/** Allows for actions, such as a switchover, that run before the agent responds. */
+const ACTION_TIMEOUT_MS = 15_000;
+/** Also allows for the agent to test the bundle. */
+const UPGRADE_TIMEOUT_MS = 40_000;
+/** Allows for a request with thousands of accounts. */
+const ACCOUNTS_TIMEOUT_MS = 5_000;
+const MAX_RESPONSE_BYTES = 1_048_576;
+/** A report entry usually takes 100 bytes, and up to this many with a MySQL error. */
+const MAX_BYTES_PER_ACCOUNT = 2_000;
+
+/** A cluster whose connections are unused for this long has been deleted. */
+const IDLE_POOL_TIMEOUT_MS = 600_000;
+
+interface ConnectionPool {
+  readonly certificate: string;
+  readonly agent: https.Agent;
+  /** Unix time in milliseconds. */
+  readonly usedMs: number;
+}
+
+interface AgentCall {
+  readonly method: string;
+  readonly path: string;
+  readonly payload?: string | Buffer;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly timeoutMs?: number;
+  /** The maximum response size. */
+  readonly mostBytes?: number;
+  /** Additional HTTP statuses that are returned instead of thrown. */
+  readonly alsoFine?: readonly number[];
+}
+
+export class HttpAgentClient implements AgentClient {
+  private readonly pool = new Map<string, ConnectionPool>();
+
+  constructor(private readonly port: number = AGENT_PORT) {}
+
+  async status(address: AgentAddress, credentials: AgentTlsCredentials): Promise<MemberStatus> {
+    const { body } = await this.call(address, credentials, { method: "GET", path: "/v1/status" });
+    return parseResponse(address, "status", () => parseMemberStatusResponse(body));
+  }
+
+  async putIntent(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    intent: ClusterIntent,
+  ): Promise<IntentResponse> {
+    const request = { method: "PUT", path: "/v1/intent", payload: JSON.stringify(intent) };
+    const { body } = await this.call(address, credentials, request);
+    return parseResponse(address, "intent", () => parseIntentResponse(body));
+  }
+
+  async transfer(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: SwitchoverRequest,
+  ): Promise<SwitchoverResponse> {
+    const payload = JSON.stringify(message);
+    const request = { method: "POST", path: "/v1/transfer", payload, timeoutMs: ACTION_TIMEOUT_MS };
+    const { body } = await this.call(address, credentials, request);
+    return parseResponse(address, "switchover", () => parseSwitchoverResponse(body));
+  }
+
+  async upgradeAgent(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    { code, sha256 }: AgentBundle,
+  ): Promise<AgentUpdateResponse> {
+    const headers = { "content-type": "application/octet-stream", "x-sha256": sha256 };
+    const request = {
+      method: "PUT",
+      path: "/v1/agent",
+      payload: code,
+      headers,
+      timeoutMs: UPGRADE_TIMEOUT_MS,
+    };
+    const { status, body } = await this.call(address, credentials, request);
+    return parseAgentUpgradeResponse(status, body);
+  }
+
+  async restore(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: InPlaceRestoreRequest,
+  ): Promise<InPlaceRestoreResponse | { readonly refused: string }> {
+    const payload = JSON.stringify(message);
+    const request = { method: "POST", path: "/v1/restore", payload, timeoutMs: ACTION_TIMEOUT_MS };
+    const { status, body } = await this.call(address, credentials, request);
+    return parseResponse(address, "restore", () => parseRestoreResponse(status, body));
+  }
+
+  async checkUpgrade(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    series: string,
+  ): Promise<readonly UpgradeFinding[]> {
+    const path = `/v1/gone/${encodeURIComponent(series)}`;
+    const request = { method: "GET", path, timeoutMs: ACTION_TIMEOUT_MS, alsoFine: [404] };
+    const { status, body } = await this.call(address, credentials, request);
+    if (status === 404)
+      throw new AgentTooOldError(`the agent on ${address.host} is too old to run the upgrade check`);
+    if (status === 409)
+      throw new Error(parseAgentErrorReason(body) ?? "the agent failed to run the upgrade check");
+    const { findings } = parseResponse(address, "upgrade check", () => parseUpgradeCheckResponse(body));
+    if (!findings)
+      throw new AgentTooOldError(`the agent on ${address.host} is too old to run the upgrade check`);
+    return findings;
+  }
+
+  async planRecovery(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+  ): Promise<QuorumRecoveryPlan | { readonly refused: string }> {
+    const { status, body } = await this.recovery(address, credentials, { step: "plan" });
+    return parseResponse(address, "recovery plan", () => parseRecoveryPlanResponse(status, body));
+  }
+
+  async recover(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    token: string,
+  ): Promise<QuorumRecoveryResult | { readonly refused: string }> {
+    const accepted = { step: "execute", token, acceptDataLoss: true } as const;
+    const { status, body } = await this.recovery(address, credentials, accepted);
+    return parseResponse(address, "recovery", () => parseRecoveryResultResponse(status, body));
+  }
+
+  private recovery(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    request: QuorumRecoveryRequest,
+  ): Promise<{ status: number; body: string }> {
+    const call = { method: "POST", path: "/v1/recover", payload: JSON.stringify(request) };
+    return this.call(address, credentials, { ...call, timeoutMs: ACTION_TIMEOUT_MS });
+  }
+
+  async verify(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: DataVerificationRequest,
+  ): Promise<DataVerificationReport | { readonly refused: string }> {
+    const request = { method: "POST", path: "/v1/verify", payload: JSON.stringify(message), alsoFine: [404] };
+    const { status, body } = await this.call(address, credentials, request);
+    if (status === 404) throw new AgentTooOldError(`the agent on ${address.host} is too old to verify data`);
+    return parseResponse(address, "verification", () => parseVerificationResponse(status, body));
+  }
+
+  async sendSiteCommand(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: WriterRoleRequest,
+  ): Promise<WriterRoleResponse> {
+    const payload = JSON.stringify(message);
+    const request = {
+      method: "POST",
+      path: "/v1/site",
+      payload,
+      timeoutMs: ACTION_TIMEOUT_MS,
+      alsoFine: [404],
+    };
+    const { status, body } = await this.call(address, credentials, request);
+    if (status === 404)
+      throw new AgentTooOldError(`the agent on ${address.host} is too old to support replica clusters`);
+    if (status === 409) throw new Error(parseAgentErrorReason(body) ?? "the agent rejected the request");
+    return parseResponse(address, "site", () => parseSiteResponse(body));
+  }
+
+  accounts(address: AgentAddress, credentials: AgentTlsCredentials, count: number): Promise<AccountsReport> {
+    return this.accountsCall(address, credentials, { ...accountsLimits(count), method: "GET" });
+  }
+
+  putAccounts(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: DesiredAccounts,
+  ): Promise<AccountsReport> {
+    const limits = accountsLimits(message.users.length + message.databases.length);
+    const payload = JSON.stringify(message);
+    return this.accountsCall(address, credentials, { ...limits, method: "PUT", payload });
+  }
+
+  async putPasswords(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    passwords: PasswordsRequest,
+  ): Promise<PasswordsResponse> {
+    const request = {
+      method: "POST",
+      path: "/v1/passwords",
+      payload: JSON.stringify(passwords),
+      alsoFine: [404],
+    };
+    const { status, body } = await this.call(address, credentials, request);
+    if (status === 404)
+      throw new AgentTooOldError(`the agent on ${address.host} is too old to cache passwords`);
+    if (status === 409)
+      throw new Error(parseAgentErrorReason(body) ?? "the agent belongs to another cluster");
+    return parsePasswordsResponse(body);
+  }
+
+  private async accountsCall(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    request: Omit<AgentCall, "path">,
+  ): Promise<AccountsReport> {
+    const call = { ...request, path: "/v1/accounts", alsoFine: [404, 413] };
+    const { status, body } = await this.call(address, credentials, call);
+    if (status === 413)
+      throw new Error(
+        "the cluster's MySQLUsers and MySQLDatabases exceed the limit of 4 MB of JSON; delete some of them",
+      );
+    if (status === 404)
+      throw new AgentTooOldError(
+        `the agent on ${address.host} is too old to support MySQLUsers and MySQLDatabases`,
+      );
+    if (status === 409) throw new Error(parseAgentErrorReason(body) ?? "the member is not the primary");
+    return parseResponse(address, "accounts", () => parseAccountsReport(body));
+  }
+
+  private async call(
+    { ip, host }: AgentAddress,
+    credentials: AgentTlsCredentials,
+    { method, path, payload, headers, ...limits }: AgentCall,
+  ): Promise<{ status: number; body: string }> {
+    const { timeoutMs = CALL_TIMEOUT_MS, mostBytes = MAX_RESPONSE_BYTES, alsoFine = [] } = limits;
+    const agent = this.getHttpsAgent(host, credentials);
+    const failed = (why: string): Error => new Error(`${method} ${path} on ${host} failed: ${why}`);
+    const where = { address: ip, port: this.port, servername: host };
+    const { status, body } = await sendHttpsRequest(agent, {
+      ...where,
+      method,
+      path,
+      body: payload,
+      headers,
+      timeoutMs,
+      mostBytes,
+    }).catch((error: unknown) => {
+      const isTimeout = (error as { readonly code?: unknown } | null)?.code === "ETIMEDOUT";
+      throw failed(isTimeout ? "the request timed out" : getErrorMessage(error));
+    });
+    // A 409 response carries a reason, for example that the agent has a newer generation or is not the
+    // leader.
+    if (status < 300 || status === 409 || alsoFine.includes(status)) return { status, body };
+    throw failed([`HTTP ${status}`, parseAgentErrorReason(body) ?? []].flat().join(": "));
+  }
+
+  /** Each cluster's connections are reused until its certificate changes or they become idle. */
+  private getHttpsAgent(host: string, credentials: AgentTlsCredentials): https.Agent {
+    const cluster = host.slice(host.indexOf(".") + 1);
+    const known = this.pool.get(cluster);
+    this.pool.delete(cluster);
+    const isSame = known?.certificate === credentials.certificate;
+    if (!isSame) known?.agent.destroy();
+    const agent = isSame ? known.agent : createHttpsAgent(credentials);
+    const nowMs = Date.now();
+    this.pool.set(cluster, { certificate: credentials.certificate, agent, usedMs: nowMs });
+    this.closeIdlePools(nowMs - IDLE_POOL_TIMEOUT_MS);
+    return agent;
+  }
+
+  /** The map is ordered from least to most recently used. */
+  private closeIdlePools(beforeMs: number): void {
+    for (const [cluster, { agent, usedMs }] of this.pool) {
+      if (usedMs >= beforeMs) return;
+      agent.destroy();
+      this.pool.delete(cluster);
+    }
+  }
+}
+
+/**
+ * A cluster's owner controls what its agents send, so the response size is limited by the number of
+ * resources.
+ */
+const accountsLimits = (count: number): Pick<AgentCall, "timeoutMs" | "mostBytes"> => ({
+  timeoutMs: ACCOUNTS_TIMEOUT_MS,
+  mostBytes: MAX_RESPONSE_BYTES + count * MAX_BYTES_PER_ACCOUNT,
+});
+
+/**
+ * A cluster's connections share one TLS context, because parsing the certificate and key is most of a
+ * connection's cost.
+ */
+function createHttpsAgent({ certificate: cert, key, authority: ca }: AgentTlsCredentials): https.Agent {
+  const secureContext = createSecureContext({ cert, key, ca, minVersion: "TLSv1.2" });
+  return new https.Agent({ secureContext, keepAlive: true, maxSockets: 2 });
+}

@@ -1,0 +1,21 @@
+/**
+ * Exposes the internals of kubernetes-fluent-client that runtime-patches.ts patches. The library has its own
+ * copies of its dependencies and does not export them. A standalone module bundles them
+ * (scripts/images/standalone.ts).
+ */
+import { createRequire } from "node:module";
+import type { FluentWatcherEvents } from "./watchHealth";
+
+interface AgentOptions {
+  readonly connect?: { readonly ca?: unknown; readonly cert?: unknown; readonly key?: unknown };
+}
+type AgentClass = new (options?: AgentOptions) => object;
+
+interface WatcherClass {
+  readonly prototype: { readonly events: FluentWatcherEvents; start(): Promise<unknown> };
+}
+
+const requireFromFluentClient = createRequire(createRequire(__filename).resolve("kubernetes-fluent-client"));
+
+export const undici = requireFromFluentClient("undici") as { Agent: AgentClass };
+export const { Watcher } = requireFromFluentClient("./fluent/watch.js") as { readonly Watcher: WatcherClass };

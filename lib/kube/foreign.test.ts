@@ -1,0 +1,394 @@
+/** An object that has one of a cluster's names but another owner is left unchanged and reported. */
+import { beforeEach, describe, expect, test } from "vitest";
+import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import { KubeObjectApplier } from "./apply";
+import { describeObjectRef, toObjectRef, type KubeObject } from "./objects";
+import { FakeKube, buildSampleCluster } from "../../test/kit/controller/fakes";
+import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
+import type { ReconcileDependencies } from "../../capabilities/core/run/dependencies";
+
+const RBAC = "rbac.authorization.k8s.io/v1";
+const API: Readonly<Record<string, string>> = {
+  Role: RBAC,
+  RoleBinding: RBAC,
+  PodDisruptionBudget: "policy/v1",
+  StatefulSet: "apps/v1",
+  EndpointSlice: "discovery.k8s.io/v1",
+};
+
+/** Builds an object that belongs to the given cluster, or to none. */
+function foreign(kind: string, name: string, cluster?: string): KubeObject {
+  const labels = { app: "web", ...(cluster !== undefined && { "porpoise.dev/cluster": cluster }) };
+  const metadata = { name, namespace: "retail", uid: `foreign-${name}`, labels };
+  const data = { "tls.crt": "Y2VydA==", "tls.key": "a2V5" };
+  return { apiVersion: API[kind] ?? "v1", kind, metadata, data, spec: { type: "ClusterIP" } } as KubeObject;
+}
+
+let world: ClusterTestHarness;
+beforeEach(() => {
+  world = new ClusterTestHarness();
+});
+
+const stored = (object: KubeObject) =>
+  JSON.stringify(world.kube.find(describeObjectRef(toObjectRef(object))));
+
+/** Creates a cluster alongside the object and reconciles twice. Returns the object's original JSON. */
+async function createClusterAlongside(object: KubeObject, spec: MySQLClusterSpec = {}): Promise<string> {
+  world.kube.put(object);
+  const before = stored(object);
+  world.kube.put(buildSampleCluster(spec));
+  await world.run();
+  world.nowMs += 30_000;
+  await world.run();
+  return before;
+}
+
+const POD_DEPENDENCIES = [
+  ["ConfigMap", "shop-config"],
+  ["Secret", "shop-tls"],
+  ["Secret", "shop-agent"],
+  ["ServiceAccount", "shop"],
+  ["Role", "shop"],
+  ["RoleBinding", "shop"],
+  ["Service", "shop-primary"],
+  ["Service", "shop-replicas"],
+  ["Service", "shop-instances"],
+] as const;
+const OTHER_OBJECTS = [
+  ["Service", "shop"],
+  ["PodDisruptionBudget", "shop"],
+] as const;
+
+describe("a new cluster with a pre-existing object", () => {
+  test.each(POD_DEPENDENCIES)("leaves %s %s unchanged and creates no pods", async (kind, name) => {
+    const object = foreign(kind, name);
+    const before = await createClusterAlongside(object);
+    expect(stored(object)).toBe(before);
+    expect(world.listStatefulSetNames()).toEqual([]);
+    expect(world.condition("Stalled")).toEqual({
+      status: "True",
+      reason: "NameTaken",
+      message:
+        `${kind} retail/${name} is not managed by Porpoise (it has no label porpoise.dev/cluster: shop) and was not modified. ` +
+        "Delete it, or add the label to let Porpoise overwrite it and delete it with the cluster. " +
+        "No pods are created or restarted until this is resolved.",
+    });
+    expect(world.condition("Ready")).toMatchObject({ status: "False", reason: "NameTaken" });
+    expect(world.cluster().status?.phase).toBe("Failed");
+    expect(world.events("Refused")).toHaveLength(1);
+  });
+
+  test.each(OTHER_OBJECTS)("leaves %s %s unchanged and creates everything else", async (kind, name) => {
+    const object = foreign(kind, name);
+    const before = await createClusterAlongside(object);
+    expect(stored(object)).toBe(before);
+    expect(world.listStatefulSetNames()).toHaveLength(3);
+    expect(world.condition("Stalled").message).toContain(`${kind} retail/${name} is not managed by Porpoise`);
+    expect(world.cluster().status?.phase).toBe("Creating");
+  });
+
+  test.each([...POD_DEPENDENCIES, ...OTHER_OBJECTS])(
+    "continues automatically once %s %s is deleted",
+    async (kind, name) => {
+      const object = foreign(kind, name);
+      await createClusterAlongside(object);
+      await world.kube.delete(toObjectRef(object));
+      await world.run();
+      await world.run();
+      expect(world.condition("Stalled").status).toBe("False");
+      expect(world.listStatefulSetNames()).toHaveLength(3);
+      expect(world.kube.find(describeObjectRef(toObjectRef(object)))?.metadata.labels).toMatchObject({
+        "porpoise.dev/cluster": "shop",
+      });
+    },
+  );
+
+  test("adopts the object once it has the cluster's label", async () => {
+    const object = foreign("ConfigMap", "shop-config");
+    await createClusterAlongside(object);
+    const labels = { "porpoise.dev/cluster": "shop" };
+    await world.kube.patch(toObjectRef(object), { metadata: { labels } });
+    await world.run();
+    await world.run();
+    expect(world.condition("Stalled").status).toBe("False");
+    expect(stored(object)).toContain("my.cnf");
+  });
+
+  test("reports two conflicting objects together", async () => {
+    world.kube.put(foreign("ConfigMap", "shop-config"));
+    await createClusterAlongside(foreign("Service", "shop"));
+    expect(world.condition("Stalled").message).toMatch(
+      /ConfigMap retail\/shop-config.*Service retail\/shop is/,
+    );
+  });
+});
+
+describe("when a reconciler fails", () => {
+  test("its foreign objects are still reported and block pod creation", async () => {
+    world.kube.refused.add("Service retail/shop-replicas");
+    world.kube.put(foreign("Service", "shop-primary"));
+    world.kube.put(buildSampleCluster());
+    for (let i = 0; i < 2; i++) await expect(world.run()).rejects.toThrow("refused by the test");
+    expect(world.listStatefulSetNames()).toEqual([]);
+    expect(world.condition("Stalled").message).toContain(
+      "Service retail/shop-primary is not managed by Porpoise",
+    );
+  });
+
+  test("no pods are created until it has checked the ownership of its objects", async () => {
+    world.kube.put(buildSampleCluster());
+    const list = world.kube.list.bind(world.kube);
+    world.kube.list = async (query) => {
+      if (query.kind === "Service") throw new Error("no answer");
+      return list(query);
+    };
+    await expect(world.run()).rejects.toThrow("no answer");
+    expect(world.listStatefulSetNames()).toEqual([]);
+    world.kube.list = list;
+    await world.run();
+    expect(world.listStatefulSetNames()).toHaveLength(3);
+  });
+
+  test("a running cluster's StatefulSets and pods stay unchanged until the ConfigMap is applied", async () => {
+    await world.createReadyCluster({ config: { innodb_page_cleaners: 2 } });
+    const sets = () => JSON.stringify(world.kube.all("StatefulSet").map(({ metadata }) => metadata));
+    const before = sets();
+    world.kube.refused.add("ConfigMap retail/shop-config");
+    world.applySpec({ config: { innodb_page_cleaners: 4 } });
+    world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    world.nowMs += 30_000;
+    for (let i = 0; i < 3; i++) await expect(world.run()).rejects.toThrow("refused by the test");
+    expect(sets()).toBe(before);
+    expect(world.listDeleteCalls("Pod")).toEqual([]);
+    expect(world.condition("Available").status).toBe("True");
+  });
+
+  test("StatefulSets that depend on a failed object are not applied", async () => {
+    world.kube.refused.add("ServiceAccount retail/shop");
+    world.kube.put(buildSampleCluster());
+    await expect(world.run()).rejects.toThrow("refused by the test");
+    expect(world.listStatefulSetNames()).toEqual([]);
+  });
+});
+
+describe("a name conflict with another cluster", () => {
+  test.each([
+    ["Service", "shop-primary", "shop-primary"],
+    ["Service", "shop-replicas", "shop-replicas"],
+    ["Service", "shop-instances", "shop-instances"],
+  ])("leaves %s %s unchanged and names its cluster", async (kind, name, owner) => {
+    const object = foreign(kind, name, owner);
+    const before = await createClusterAlongside(object);
+    expect(stored(object)).toBe(before);
+    expect(world.condition("Stalled").message).toContain(
+      `${kind} retail/${name} belongs to cluster ${owner} and was not modified. Use a different name for one of the two clusters.`,
+    );
+  });
+
+  test("blocks only the affected read replica pool", async () => {
+    world.kube.put(foreign("StatefulSet", "shop-eu-0", "shop-eu"));
+    const object = foreign("Service", "shop-eu", "shop-eu");
+    const before = await createClusterAlongside(object, { readReplicas: [{ name: "eu" }, { name: "us" }] });
+    expect(stored(object)).toBe(before);
+    expect(world.listStatefulSetNames().sort()).toEqual([
+      "shop-0",
+      "shop-1",
+      "shop-2",
+      "shop-eu-0",
+      "shop-us-0",
+    ]);
+    expect(world.kube.find("StatefulSet retail/shop-eu-0")?.metadata.labels).toMatchObject({
+      "porpoise.dev/cluster": "shop-eu",
+    });
+    expect(world.condition("Stalled").message).toContain("Service retail/shop-eu belongs to cluster shop-eu");
+    expect(world.condition("Stalled").message).not.toContain("No pods");
+  });
+});
+
+describe("a running cluster", () => {
+  test("restarts no pods but is still managed when its ConfigMap becomes foreign", async () => {
+    await world.createReadyCluster();
+    const object = foreign("ConfigMap", "shop-config");
+    world.kube.put(object);
+    const before = stored(object);
+    const sets = () => JSON.stringify(world.kube.all("StatefulSet"));
+    const setsBefore = sets();
+    world.applySpec({ config: { innodb_page_cleaners: 2 }, pod: { labels: { team: "x" } } });
+    world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    for (let i = 0; i < 3; i++) await world.run();
+    expect(stored(object)).toBe(before);
+    expect(sets()).toBe(setsBefore);
+    expect(world.listDeleteCalls("Pod")).toEqual([]);
+    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
+    expect(world.condition("Available").status).toBe("True");
+    expect(world.cluster().status?.primary).toBe("shop-0");
+  });
+
+  test("is not revalidated against newer rules when it is stalled by a foreign Service", async () => {
+    await world.createReadyCluster();
+    world.kube.put(foreign("Service", "shop"));
+    world.nowMs += 30_000;
+    await world.run();
+    const validations: boolean[] = [];
+    const rules: ReconcileDependencies["rules"] = (_, previous) => {
+      validations.push(previous !== undefined);
+      return [];
+    };
+    world.ports = { ...world.ports, rules };
+    await world.run();
+    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
+    expect(validations).toEqual([]);
+  });
+
+  test("restores the label of an object that it owns", async () => {
+    await world.createReadyCluster();
+    const ref = { apiVersion: "v1", kind: "Service", namespace: "retail", name: "shop" };
+    await world.kube.patch(ref, { metadata: { labels: { "porpoise.dev/cluster": null } } });
+    world.nowMs += 30_000;
+    await world.run();
+    expect(world.condition("Stalled").status).toBe("False");
+    expect(world.kube.find("Service retail/shop")?.metadata.labels).toMatchObject({
+      "porpoise.dev/cluster": "shop",
+    });
+  });
+
+  test("does not delete a foreign EndpointSlice when a pool is removed", async () => {
+    await world.createReadyCluster({ readReplicas: [{ name: "eu" }] });
+    world.kube.put(foreign("EndpointSlice", "shop-eu"));
+    world.applySpec({});
+    world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    await world.run();
+    expect(world.listDeleteCalls("Service")).toEqual(["delete Service retail/shop-eu"]);
+    expect(world.listDeleteCalls("EndpointSlice")).toEqual([]);
+  });
+
+  test.each([
+    ["deletes an instance's unlabelled data volume", undefined, 1, "goes with it"],
+    ["keeps another cluster's volume and reports that", "other", 0, "stays"],
+  ])("with scaleIn: delete, %s", async (_, owner, gone, said) => {
+    await world.createReadyCluster();
+    world.kube.put(foreign("PersistentVolumeClaim", "data-shop-2-0", owner));
+    world.applySpec({ instances: 2, storage: { scaleIn: "delete" } });
+    world.simulateHealthyMembers(["shop-0", "shop-1"]);
+    world.agents.members.delete("shop-2");
+    await world.run();
+    expect(world.listStatefulSetNames()).toEqual(["shop-0", "shop-1"]);
+    expect(world.listDeleteCalls("PersistentVolumeClaim")).toHaveLength(gone);
+    expect(world.events("MemberRemoved").join()).toContain(`Its volume data-shop-2-0 ${said}.`);
+  });
+
+  const AGENT = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-agent" };
+  const agentSecret = () => JSON.stringify(world.kube.find("Secret retail/shop-agent"));
+
+  /** Removes the label and owner, as a restore from a backup would. */
+  async function unlabel(name: string): Promise<void> {
+    const bare = { labels: { "porpoise.dev/cluster": null }, ownerReferences: null };
+    await world.kube.patch({ ...AGENT, name }, { metadata: bare });
+  }
+
+  test("renews an unlabelled agent certificate that its own CA signed", async () => {
+    await world.createReadyCluster();
+    await unlabel("shop-agent");
+    const before = agentSecret();
+    world.nowMs += 70 * 24 * 3_600_000;
+    await world.run();
+    expect(agentSecret()).not.toBe(before);
+    expect(world.kube.find("Secret retail/shop-agent")?.metadata.labels).toMatchObject({
+      "porpoise.dev/cluster": "shop",
+    });
+    expect(world.condition("Stalled").status).toBe("False");
+    expect(world.condition("Available").status).toBe("True");
+  });
+
+  test("uses an unlabelled agent certificate from the user's CA until it expires, without overwriting it", async () => {
+    await world.createReadyCluster();
+    await unlabel("shop-ca");
+    await unlabel("shop-agent");
+    const before = agentSecret();
+    world.nowMs += 70 * 24 * 3_600_000;
+    await world.run();
+    expect(agentSecret()).toBe(before);
+    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
+    expect(world.condition("Available").status).toBe("True");
+    world.nowMs += 30 * 24 * 3_600_000;
+    await world.run();
+    expect(world.condition("Available").status).toBe("Unknown");
+  });
+
+  test("reads but does not write a TLS Secret that has become foreign", async () => {
+    await world.createReadyCluster();
+    const object = foreign("Secret", "shop-tls");
+    world.kube.put(object);
+    const before = stored(object);
+    let tries = 0;
+    const create = world.kube.create.bind(world.kube);
+    world.kube.create = async (one) => {
+      if (one.kind === "Secret") tries += 1;
+      return create(one);
+    };
+    await world.run();
+    expect(stored(object)).toBe(before);
+    expect(tries).toBe(0);
+    expect(world.condition("Stalled").message).toContain("Secret retail/shop-tls is not managed by Porpoise");
+    expect(world.condition("TLSValid").status).toBe("Unknown");
+    expect(world.condition("Available").status).toBe("True");
+  });
+
+  test("leaves foreign EndpointSlices in place when it is deleted", async () => {
+    await world.createReadyCluster();
+    world.kube.put(foreign("EndpointSlice", "shop-primary"));
+    world.kube.put(foreign("EndpointSlice", "shop-replicas", "shop"));
+    const { metadata } = world.cluster();
+    world.kube.put({
+      ...world.cluster(),
+      metadata: { ...metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
+    });
+    for (const pod of world.kube.all("Pod")) await world.kube.delete(toObjectRef(pod));
+    for (let i = 0; i < 4; i++) if (world.kube.all("MySQLCluster").length > 0) await world.run();
+    expect(world.kube.all("MySQLCluster")).toEqual([]);
+    expect(world.kube.all("EndpointSlice").map(({ metadata: { name } }) => name)).toEqual(["shop-primary"]);
+  });
+});
+
+describe("applier", () => {
+  const labels = { "porpoise.dev/cluster": "shop" };
+  const buildOwned = (kind: string, spec: object = {}): KubeObject => {
+    const object = foreign(kind, "shop");
+    return { ...object, metadata: { name: "shop", namespace: "retail", labels }, spec } as KubeObject;
+  };
+
+  test("does not fetch objects that a watch has cached", async () => {
+    const kube = new FakeKube();
+    let gets = 0;
+    let nowMs = 0;
+    const counting = {
+      apply: <T extends KubeObject>(object: T) => kube.apply(object),
+      get: <T extends KubeObject>(ref: Parameters<FakeKube["get"]>[0]) => {
+        gets += 1;
+        return kube.get<T>(ref);
+      },
+    };
+    const applier = new KubeObjectApplier(
+      counting,
+      () => (nowMs += 30_000),
+      (ref) => kube.find(describeObjectRef(ref)),
+    );
+    await applier.applyAll([buildOwned("Service")]);
+    expect(gets).toBe(1);
+    await applier.applyAll([buildOwned("Service")]);
+    await applier.applyAll([buildOwned("Service", { a: 1 })]);
+    expect(gets).toBe(1);
+    kube.put(foreign("Service", "shop", "other"));
+    expect(await applier.applyAll([buildOwned("Service")])).toMatchObject([{ cluster: "other" }]);
+    expect(gets).toBe(1);
+  });
+
+  test.each(["ServiceAccount", "Role"])("creates no RoleBinding for a foreign %s", async (kind) => {
+    const kube = new FakeKube();
+    kube.put(foreign(kind, "shop"));
+    const all = ["ServiceAccount", "Role", "RoleBinding"].map((one) => buildOwned(one));
+    const found = await new KubeObjectApplier(kube, () => 0).applyAll(all);
+    expect(found.map(({ ref }) => ref.kind)).toEqual([kind]);
+    expect(kube.find("RoleBinding retail/shop")).toBeUndefined();
+  });
+});

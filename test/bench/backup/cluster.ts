@@ -1,0 +1,143 @@
+/** Runs two instances and a witness with a given amount of data as local processes, without Kubernetes. */
+import { existsSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { connectToMysqld } from "../../../agent/mysqld/connect";
+import type { BackupStoreConfig } from "../../../api/wire/backups";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+  type BackupJobProcess,
+} from "../../kit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../kit/process/cluster";
+import { waitUntil } from "../../kit/waits";
+
+/** The memory settings of a 1 GiB pod, with agent timeouts that tolerate a heavily loaded machine. */
+const OPTIONS = {
+  config: {
+    innodb_buffer_pool_size: "512M",
+    innodb_redo_log_capacity: "256M",
+    // Cloning the second instance is not part of the measurement.
+    clone_max_data_bandwidth: "0",
+  },
+  timing: { heartbeatMs: 500, electionTimeoutMs: 8_000 },
+  env: { PORPOISE_PEER_TIMEOUT_MS: "4000" },
+};
+const NET = 90;
+const START_TIMEOUT_MS = 900_000;
+/** Allows for cloning the second instance on a slow disk. */
+const CLONE_TIMEOUT_MS_PER_GIB = 300_000;
+
+/** Faster than any disk. Otherwise the benchmark would only measure the default limit of 64 MiB/s. */
+const UNLIMITED_BYTES_PER_SECOND = 16 * 2 ** 30;
+
+const ROWS = 20_000;
+/** Each row holds 500 random bytes as 1,000 hexadecimal digits, so it compresses to half its size. */
+const FILL = `INSERT INTO app.filler (bytes) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS}) SELECT HEX(RANDOM_BYTES(500)) FROM n`;
+
+export class BackupBenchmarkCluster {
+  private constructor(
+    readonly cluster: LoopbackCluster,
+    readonly primary: LoopbackInstance,
+    readonly replica: LoopbackInstance,
+  ) {}
+
+  static async create(gib: number): Promise<BackupBenchmarkCluster> {
+    const cluster = await LoopbackCluster.start({ ...OPTIONS, net: NET, members: 1, template: true });
+    try {
+      const primary = await cluster.waitForPrimary({ limitMs: START_TIMEOUT_MS });
+      await cluster.putIntent({ initialised: true });
+      await waitUntil("the application account to accept logins", async () => {
+        (await connectAsApplication(primary.host)).destroy();
+        return true;
+      });
+      await loadTestData(primary, gib);
+      const replica = await cluster.add({ role: "voter" });
+      const witness = await cluster.add({ role: "witness" });
+      const names = [primary, replica, witness].map(({ name }) => name);
+      await cluster.waitForVoters(names, START_TIMEOUT_MS + gib * CLONE_TIMEOUT_MS_PER_GIB);
+      return new BackupBenchmarkCluster(cluster, primary, replica);
+    } catch (error) {
+      await cluster.close();
+      throw error;
+    }
+  }
+
+  get store(): BackupStoreConfig & { readonly path: string } {
+    return { kind: "directory", path: join(this.cluster.directory, "store") };
+  }
+
+  /** The target directory of restores. */
+  get volume(): string {
+    return join(this.cluster.directory, "volume");
+  }
+
+  /** Starts a backup from the replica. `uid` has eight digits, and `unlimited` lifts the rate limit. */
+  backUp(uid: string, { unlimited = false } = {}): { readonly job: BackupJobProcess; readonly path: string } {
+    mkdirSync(this.store.path, { recursive: true });
+    const limit = unlimited ? { bytesPerSecond: UNLIMITED_BYTES_PER_SECOND } : {};
+    const config = prepareBackupJobConfig(this.cluster, this.replica, { store: this.store, uid, ...limit });
+    return { job: startBackupJobProcess(this.cluster.directory, "backup", config), path: config.path };
+  }
+
+  /** Starts a restore. With `latest`, it also replays all archived binary logs. */
+  restore(path: string, { latest = false } = {}): BackupJobProcess {
+    const to = latest ? { to: { latest } } : {};
+    const config = prepareRestoreJobConfig(this.cluster, {
+      store: this.store,
+      path,
+      data: this.volume,
+      ...to,
+    });
+    return startBackupJobProcess(this.cluster.directory, "restore", config);
+  }
+
+  get certificates(): string {
+    return join(this.cluster.directory, "agent-tls");
+  }
+
+  get ca(): string {
+    return join(this.cluster.directory, "tls/ca.crt");
+  }
+}
+
+/**
+ * Loads data with the binary log and redo log disabled, since each would be as large as the data. The second
+ * instance receives the data by cloning.
+ */
+async function loadTestData(primary: LoopbackInstance, gib: number): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+  const socketPath = join(primary.directory, "run/mysqld.sock");
+  if (!existsSync(socketPath)) throw new Error(`${primary.name} has no socket at ${socketPath}`);
+  const connection = await connectToMysqld({ socketPath, user, password });
+  try {
+    await connection.query("SET sql_log_bin=0");
+    await connection.query("SET cte_max_recursion_depth=1000000");
+    await connection.query("ALTER INSTANCE DISABLE INNODB REDO_LOG");
+    await connection.query(
+      "CREATE TABLE app.filler (id BIGINT AUTO_INCREMENT PRIMARY KEY, bytes VARCHAR(1000)) CHARACTER SET latin1",
+    );
+    for (let rows = 0; rows * 1_000 < gib * 2 ** 30; rows += ROWS) await connection.query(FILL);
+    await connection.query("ALTER INSTANCE ENABLE INNODB REDO_LOG");
+    await connection.query("FLUSH BINARY LOGS");
+    const [logs] = await connection.query("SHOW BINARY LOGS");
+    const last = (logs as { readonly Log_name: string }[]).at(-1)?.Log_name ?? "";
+    await connection.query(`PURGE BINARY LOGS TO '${last}'`);
+  } finally {
+    connection.destroy();
+  }
+}
+
+export const getPrimaryConnectionOptions = ({ primary }: BackupBenchmarkCluster) => ({
+  host: primary.host,
+  port: LOOPBACK_PORTS.mysql,
+  user: TEST_MYSQL_ACCOUNTS.app.username,
+  password: TEST_MYSQL_ACCOUNTS.app.password,
+  database: TEST_MYSQL_ACCOUNTS.app.database,
+});

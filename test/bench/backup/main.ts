@@ -1,0 +1,108 @@
+/**
+ * `make bench-backup`: compares backup and restore speed with `cp` of the same data, and measures a backup's
+ * effect on clients, binary log replay speed and Job memory. Runs the Job programs against real mysqld
+ * processes, without Kubernetes. Writes out/backup.json and docs/figures/backup.json.
+ *
+ * - GIB=1,3,10: data sizes. The machine needs six times as much free space.
+ * - ROUNDS=3: rounds of cp, backup and restore. Defaults to 3 up to 1 GiB, 2 up to 3 GiB, and otherwise 1.
+ * - ARCHIVE_S=60: seconds of writes to archive.
+ *
+ * The effect on clients and the replay are measured only at the first size. The 64 MiB/s limit that protects
+ * the donor is lifted when measuring backup speed, but applies when measuring the effect on clients.
+ */
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  printProgressLine,
+  runTimedStep,
+  formatTextTable,
+} from "../../kit/command/terminal";
+import { publishBenchmarkResult, writeBenchmarkResult } from "../../kit/command/result";
+import { readPositiveNumberFromEnv } from "../../kit/command/environment";
+import { installMysqlPackage } from "../../kit/process/mysqlPackage";
+import {
+  BACKUP_PERFORMANCE_GOALS,
+  meetsBackupGoal,
+  computeBackupRatios,
+  buildBackupResultRows,
+  type BackupMeasurements,
+  type BackupGoalName,
+} from "./results";
+import {
+  measureArchiveReplayRates,
+  measureBackupAndRestore,
+  measureBackupWriteImpact,
+  compareReplicaWithPrimary,
+} from "./measure";
+import { BackupBenchmarkCluster } from "./cluster";
+
+const sizes = (process.env["GIB"] || "1").split(",").map(Number);
+
+async function main(): Promise<void> {
+  if (sizes.some((gib) => !(gib > 0)))
+    throw new Error(`GIB must be a comma-separated list of positive numbers; got ${process.env["GIB"]}`);
+  const archiveS = readPositiveNumberFromEnv("ARCHIVE_S", 60);
+  await installMysqlPackage();
+  const all: BackupMeasurements[] = [];
+  const totals = { lost: 0, divergent: 0, falseFailovers: 0 };
+  for (const gib of sizes) {
+    const subject = await runTimedStep(`creating two instances with ${gib} GiB of data`, () =>
+      BackupBenchmarkCluster.create(gib),
+    );
+    try {
+      const term = (await subject.primary.status()).term;
+      const copies = await measureBackupAndRestore(
+        subject,
+        readPositiveNumberFromEnv("ROUNDS", chooseDefaultRounds(gib)),
+      );
+      const isFirst = all.length === 0;
+      const writes = isFirst ? await measureBackupWriteImpact(subject) : { alone: [], beside: [] };
+      const archive = isFirst
+        ? await measureArchiveReplayRates(subject, archiveS)
+        : { written: [], applied: [] };
+      all.push({ gib, ...copies, ...writes, ...archive });
+      if (isFirst) {
+        const { lost, divergent } = await runTimedStep("comparing the data of both instances", () =>
+          compareReplicaWithPrimary(subject),
+        );
+        totals.lost += lost;
+        totals.divergent += divergent;
+      }
+      totals.falseFailovers += (await subject.primary.status()).term - term;
+    } finally {
+      await subject.cluster.close();
+    }
+    // Publishes after each size, so that an interrupted run keeps its results.
+    writeBenchmarkResult({
+      name: "backup",
+      seed: null,
+      rows: all.flatMap(buildBackupResultRows),
+      faults: 0,
+      ...totals,
+    });
+    publishBenchmarkResult("backup");
+  }
+  printResults(all);
+}
+
+/** These defaults let all three sizes finish in half an hour. */
+const chooseDefaultRounds = (gib: number): number => (gib <= 1 ? 3 : gib <= 3 ? 2 : 1);
+
+function printResults(all: readonly BackupMeasurements[]): void {
+  const ratios = all.map(computeBackupRatios);
+  const names = Object.keys(BACKUP_PERFORMANCE_GOALS) as BackupGoalName[];
+  const cell = (of: (typeof ratios)[number], what: BackupGoalName): string =>
+    Number.isNaN(of[what]) ? "" : `${of[what]}${meetsBackupGoal(what, of[what]) ? "" : " (missed)"}`;
+  const rows = names.map((what) => [what, ...ratios.map((of) => cell(of, what))]);
+  formatTextTable(["", ...all.map(({ gib, cp }) => `${gib} GiB, n=${cp.length}`)], rows).forEach(
+    printProgressLine,
+  );
+  const measured = ratios.flatMap((of) =>
+    names.filter((what) => !Number.isNaN(of[what])).map((what) => meetsBackupGoal(what, of[what])),
+  );
+  printCompletedStep(
+    `${measured.filter(Boolean).length} of ${measured.length} goals reached; docs/figures/backup.json`,
+  );
+}
+
+main().catch((error: unknown) => reportCommandFailure(error, ["Check out/ and the Job output above."]));

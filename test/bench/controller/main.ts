@@ -1,0 +1,89 @@
+/**
+ * `make bench-controller`: measures the resource usage and latency of one controller with SIZES=10,100,1000
+ * three-instance clusters, using a real API server and fake pods (test/kit/apiserver/fakeKubelet.ts). Each
+ * size has MINUTES=1 of idle time and CHANGES=100 changes, and SEED selects the clusters to change. Writes
+ * out/controller.json and docs/figures/controller.json.
+ */
+import {
+  publishBenchmarkResult,
+  writeBenchmarkResult,
+  type BenchmarkResultRow,
+} from "../../kit/command/result";
+import { readPositiveNumberFromEnv } from "../../kit/command/environment";
+import { reportCommandFailure, printProgressLine, runTimedStep } from "../../kit/command/terminal";
+import {
+  measureAdmissionLatency,
+  measureChangeLatency,
+  measureClusterCreation,
+  measureControllerRestart,
+  measureIdleController,
+  measureConcurrentChanges,
+  type ControllerBenchmarkOptions,
+} from "./phases";
+import { computeGrowthRatios } from "./growth";
+import { TestInstallation } from "../../kit/apiserver/installation";
+
+const ADMISSION_MS = 8_000;
+
+async function main(): Promise<void> {
+  const sizes = (process.env["SIZES"] || "10,100,1000").split(",").map(Number);
+  const seed = readPositiveNumberFromEnv("SEED", 5);
+  const rows: BenchmarkResultRow[] = [];
+  for (const size of sizes) {
+    const options = {
+      size,
+      quietMs: readPositiveNumberFromEnv("MINUTES", 1) * 60_000,
+      changes: readPositiveNumberFromEnv("CHANGES", 100),
+    };
+    rows.push(...(await measureAtSize(options, seed)));
+  }
+  rows.push(...computeGrowthRatios(rows, sizes));
+  const path = writeBenchmarkResult({
+    name: "controller",
+    seed,
+    rows,
+    lost: 0,
+    divergent: 0,
+    falseFailovers: 0,
+    faults: 0,
+  });
+  publishBenchmarkResult("controller");
+  printProgressLine(`${path}, docs/figures/controller.json`);
+}
+
+async function measureAtSize(
+  options: ControllerBenchmarkOptions,
+  seed: number,
+): Promise<BenchmarkResultRow[]> {
+  const { size } = options;
+  const installation = await runTimedStep(
+    `${size}: starting the API server, controller, webhooks and nodes`,
+    () => TestInstallation.start(size),
+  );
+  const rows: BenchmarkResultRow[] = [];
+  const phase = async (name: string, work: () => Promise<BenchmarkResultRow[]>): Promise<void> => {
+    const found = await runTimedStep(`${size}: ${name}`, work);
+    for (const { row, unit, n, p50, p99 } of found)
+      printProgressLine(`${row.padEnd(52)} ${n > 1 ? `p50 ${p50}, p99 ${p99}, n ${n}` : p50} ${unit}`);
+    rows.push(...found);
+  };
+  try {
+    await phase("cluster creation", () => measureClusterCreation(installation, options));
+    await phase("idle", () => measureIdleController(installation, options));
+    await phase("changes", () => measureChangeLatency(installation, options, seed));
+    await phase("concurrent changes", () => measureConcurrentChanges(installation, options));
+    await phase("admission, 1 client", () => measureAdmissionLatency(installation, options, 1, ADMISSION_MS));
+    await phase("admission, 8 clients", () =>
+      measureAdmissionLatency(installation, options, 8, ADMISSION_MS),
+    );
+    await phase("restart", () => measureControllerRestart(installation, options));
+  } finally {
+    await installation.stop();
+  }
+  return rows;
+}
+
+main().catch((cause: unknown) => {
+  reportCommandFailure(cause, []);
+  process.exitCode = 1;
+});

@@ -1,0 +1,279 @@
+/** The measurements taken for each cluster count. Each row name ends with that count. */
+import { Agent, request } from "node:https";
+import { KubeConfig } from "@kubernetes/client-node";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
+import { buildKubeApiPath } from "../../../lib/kube/client";
+import { summariseMeasurements, type BenchmarkResultRow } from "../../kit/command/result";
+import { createSeededRandom } from "../../kit/random";
+import { sleep, waitFor } from "../../kit/waits";
+import {
+  buildNumberedCluster,
+  isOperatorRequest,
+  isReadyAtCurrentGeneration,
+  getNumberedClusterKey,
+  type TestInstallation,
+} from "../../kit/apiserver/installation";
+
+export interface ControllerBenchmarkOptions {
+  readonly size: number;
+  /** The duration of the idle measurement. */
+  readonly quietMs: number;
+  readonly changes: number;
+}
+
+const MIB = 1024 ** 2;
+
+function buildClusterRef(index: number) {
+  const { name, namespace } = buildNumberedCluster(index).metadata;
+  return { apiVersion: API_VERSION, kind: "MySQLCluster", name, namespace };
+}
+
+/** Runs `work` for every index below `count`, with at most `parallel` calls at a time. */
+async function forEachConcurrently(
+  count: number,
+  parallel: number,
+  work: (index: number) => Promise<void>,
+): Promise<void> {
+  let next = 0;
+  const worker = async (): Promise<void> => {
+    for (let index = next++; index < count; index = next++) await work(index);
+  };
+  await Promise.all(Array.from({ length: parallel }, worker));
+}
+
+/** Creates the clusters, eight at a time, and waits until all are Ready. */
+export async function measureClusterCreation(
+  installation: TestInstallation,
+  { size }: ControllerBenchmarkOptions,
+): Promise<BenchmarkResultRow[]> {
+  const before = installation.sampleUsage();
+  await forEachConcurrently(
+    size,
+    8,
+    async (index) => void (await installation.kube.create(buildNumberedCluster(index))),
+  );
+  await installation.waitForReadyClusters(size, 180_000 + size * 900);
+  const after = installation.sampleUsage();
+  const seconds = (after.at - before.at) / 1000;
+  const calls = installation.listApiCalls(before, after, isOperatorRequest).length;
+  return [
+    ...summariseMeasurements(`until all are Ready/${size}`, "s", [seconds]),
+    ...summariseMeasurements(`API calls to make one/${size}`, "calls", [calls / size]),
+    ...summariseMeasurements(`controller CPU to make one/${size}`, "ms", [
+      (after.controller.cpuMs - before.controller.cpuMs) / size,
+    ]),
+  ];
+}
+
+export async function measureIdleController(
+  installation: TestInstallation,
+  { size, quietMs }: ControllerBenchmarkOptions,
+): Promise<BenchmarkResultRow[]> {
+  await sleep(35_000); // Waits for one periodic reconcile after the last change.
+  const before = installation.sampleUsage();
+  const memory: number[] = [];
+  for (const endMs = Date.now() + quietMs; Date.now() < endMs; await sleep(1_000))
+    memory.push(installation.sampleUsage().controller.rssBytes / MIB);
+  const after = installation.sampleUsage();
+  const seconds = (after.at - before.at) / 1000;
+  const calls = installation.listApiCalls(before, after, isOperatorRequest);
+  const writes = calls.filter(({ verb }) => !["get", "list", "watch"].includes(verb));
+  const perSecond = (count: number): number => count / seconds;
+  const cpu = (from: number, to: number): number => ((to - from) / (after.at - before.at)) * 100;
+  if (process.env["VERBOSE"] !== undefined) printTopApiCalls(calls);
+  return [
+    ...summariseMeasurements(`API calls at rest/${size}`, "1/s", [perSecond(calls.length)]),
+    ...summariseMeasurements(`API writes at rest/${size}`, "1/s", [perSecond(writes.length)]),
+    ...summariseMeasurements(`requests to agents at rest/${size}`, "1/s", [
+      perSecond(after.agentRequests - before.agentRequests),
+    ]),
+    ...summariseMeasurements(`controller CPU at rest/${size}`, "% of a core", [
+      cpu(before.controller.cpuMs, after.controller.cpuMs),
+    ]),
+    ...summariseMeasurements(`API server CPU at rest/${size}`, "% of a core", [
+      cpu(before.apiserver.cpuMs, after.apiserver.cpuMs),
+    ]),
+    ...summariseMeasurements(`controller memory/${size}`, "MiB", memory),
+    ...summariseMeasurements(`controller memory, the most until then/${size}`, "MiB", [
+      after.controller.peakBytes / MIB,
+    ]),
+  ];
+}
+
+function printTopApiCalls(calls: ReturnType<TestInstallation["listApiCalls"]>): void {
+  const counts = new Map<string, number>();
+  for (const { verb, objectRef } of calls) {
+    const what = `${verb} ${objectRef?.resource ?? "?"}${objectRef?.subresource ? `/${objectRef.subresource}` : ""}`;
+    counts.set(what, (counts.get(what) ?? 0) + 1);
+  }
+  console.log(Object.fromEntries([...counts].sort(([, a], [, b]) => b - a).slice(0, 15)));
+}
+
+/**
+ * Changes the election timeout of five clusters per second, and measures how long each change takes to reach
+ * the first agent.
+ */
+export async function measureChangeLatency(
+  installation: TestInstallation,
+  { size, changes }: ControllerBenchmarkOptions,
+  seed: number,
+): Promise<BenchmarkResultRow[]> {
+  const choose = createSeededRandom(seed);
+  const waiting = new Map<string, { at: number; generation: number }>();
+  const latenciesMs: number[] = [];
+  const stop = installation.listen((message) => {
+    if (message.what !== "intent") return;
+    const pending = waiting.get(message.key);
+    if (!pending || message.generation < pending.generation) return;
+    waiting.delete(message.key);
+    latenciesMs.push(message.at - pending.at);
+  });
+  const changeCount = Math.min(changes, size);
+  const chosen = new Set<number>();
+  while (chosen.size < changeCount) chosen.add(Math.floor(choose() * size));
+  for (const index of chosen) {
+    const ref = buildClusterRef(index);
+    const stored = await installation.kube.get<MySQLCluster>(ref);
+    const generation = (stored?.metadata.generation ?? 0) + 1;
+    waiting.set(getNumberedClusterKey(index), { at: Date.now(), generation });
+    const electionTimeout = stored?.spec?.failover?.electionTimeout === "2s" ? "3s" : "2s";
+    await installation.kube.patch(ref, { spec: { failover: { electionTimeout } } });
+    await sleep(200);
+  }
+  await waitFor("the agents to receive the last change", { deadlineMs: 60_000, everyMs: 50 }, () =>
+    waiting.size === 0 ? { value: true } : `pending changes: ${waiting.size}`,
+  );
+  stop();
+  return summariseMeasurements(`from a change to its first effect/${size}`, "ms", latenciesMs);
+}
+
+/**
+ * Times a MySQL option change until Ready: first in one cluster, then in a tenth of the clusters
+ * concurrently.
+ */
+export async function measureConcurrentChanges(
+  installation: TestInstallation,
+  { size }: ControllerBenchmarkOptions,
+): Promise<BenchmarkResultRow[]> {
+  const alone: number[] = [];
+  for (let round = 0; round < 5; round++) alone.push(await timeConfigChange(installation, 1, 200 + round));
+  const many: number[] = [];
+  for (let round = 0; round < 3; round++)
+    many.push(await timeConfigChange(installation, Math.ceil(size / 10), 300 + round));
+  return [
+    ...summariseMeasurements(`a change of one is done/${size}`, "s", alone),
+    ...summariseMeasurements(`changes of a tenth at once are done/${size}`, "s", many),
+  ];
+}
+
+/** Changes max_connections in `count` clusters and returns the seconds until all are Ready. */
+async function timeConfigChange(
+  { kube }: TestInstallation,
+  count: number,
+  connections: number,
+): Promise<number> {
+  const from = Date.now();
+  const patch = { spec: { config: { max_connections: connections } } };
+  await forEachConcurrently(
+    count,
+    8,
+    async (index) => void (await kube.patch(buildClusterRef(index), patch)),
+  );
+  // Polls each cluster separately, because listing them would load the API server more than the changes do.
+  for (let index = 0; index < count; index++)
+    await waitFor(
+      `cluster ${getNumberedClusterKey(index)} to apply the change`,
+      { deadlineMs: 180_000, everyMs: 25 },
+      async () => {
+        const cluster = await kube.get<MySQLCluster>(buildClusterRef(index));
+        return cluster && isReadyAtCurrentGeneration(cluster)
+          ? { value: undefined }
+          : `the phase is ${cluster?.status?.phase}`;
+      },
+    );
+  return (Date.now() - from) / 1000;
+}
+
+/** Sends dry-run creations from `clients` concurrent clients through the mutating and validating webhooks. */
+export async function measureAdmissionLatency(
+  installation: TestInstallation,
+  { size }: ControllerBenchmarkOptions,
+  clients: number,
+  ms: number,
+): Promise<BenchmarkResultRow[]> {
+  const config = new KubeConfig();
+  config.loadFromFile(installation.api.kubeconfig);
+  const options: Parameters<typeof request>[1] = {};
+  await config.applyToHTTPSOptions(options);
+  const { ca, cert, key } = options;
+  const agent = new Agent({ ca, cert, key, keepAlive: true, maxSockets: clients });
+  const { apiVersion, kind, metadata } = buildNumberedCluster(0);
+  const path = `${buildKubeApiPath({ apiVersion, kind, namespace: metadata.namespace })}?dryRun=All`;
+  const latenciesMs: number[] = [];
+  const begin = Date.now();
+  await Promise.all(
+    Array.from({ length: clients }, async (_one, client) => {
+      for (let index = 0; Date.now() - begin < ms; index++) {
+        const body = JSON.stringify({
+          ...buildNumberedCluster(0),
+          metadata: { ...metadata, name: `dry-${client}-${index}` },
+        });
+        const from = performance.now();
+        const status = await post(new URL(path, installation.api.url), agent, body);
+        if (status !== 201) throw new Error(`a dry-run cluster creation returned HTTP ${status}`);
+        latenciesMs.push(performance.now() - from);
+      }
+    }),
+  );
+  const seconds = (Date.now() - begin) / 1000;
+  agent.destroy();
+  return [
+    ...summariseMeasurements(`admission by ${clients}/${size}`, "ms", latenciesMs),
+    ...summariseMeasurements(`admissions by ${clients}/${size}`, "1/s", [latenciesMs.length / seconds]),
+  ];
+}
+
+function post(url: URL, agent: Agent, body: string): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const headers = { "content-type": "application/json", "content-length": String(Buffer.byteLength(body)) };
+    const sent = request(url, { agent, method: "POST", headers }, (response) => {
+      response.resume();
+      response.on("end", () => resolve(response.statusCode ?? 0));
+    });
+    sent.on("error", reject);
+    sent.end(body);
+  });
+}
+
+/** Kills the controller, changes a tenth of the clusters while it is down, and times its recovery. */
+export async function measureControllerRestart(
+  installation: TestInstallation,
+  { size }: ControllerBenchmarkOptions,
+): Promise<BenchmarkResultRow[]> {
+  await installation.module.controller?.stop("SIGKILL");
+  const changed = Math.max(1, Math.floor(size / 10));
+  const patch = { spec: { failover: { electionTimeout: "4s" } } };
+  await forEachConcurrently(
+    changed,
+    8,
+    async (index) => void (await installation.kube.patch(buildClusterRef(index), patch)),
+  );
+  const from = Date.now();
+  await installation.module.restartController();
+  const upMs = Date.now() - from;
+  const caughtUp = installation
+    .waitForReadyClusters(size, 180_000 + size * 500)
+    .then(() => Date.now() - from);
+  const options = { deadlineMs: 180_000 + size * 500, everyMs: 200 };
+  const reconciled = waitFor("every cluster to be reconciled", options, async () => {
+    const count = await installation.countReconciles();
+    return count >= size ? { value: Date.now() - from } : `${count} reconciles`;
+  });
+  const [caughtUpMs, reconciledMs] = await Promise.all([caughtUp, reconciled]);
+  return [
+    ...summariseMeasurements(`restart: the controller is up/${size}`, "s", [upMs / 1000]),
+    ...summariseMeasurements(`restart: every cluster was looked at/${size}`, "s", [reconciledMs / 1000]),
+    ...summariseMeasurements(`restart: what changed meanwhile is done/${size}`, "s", [caughtUpMs / 1000]),
+  ];
+}

@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { sumMetricSamples } from "./prometheusText";
+import { scheduleThroughputRound, computeThroughputRatios, type ThroughputSample } from "./rounds";
+
+const TEXT = `# HELP calls_total what
+# TYPE calls_total counter
+calls_total{verb="GET",path="/a,b"} 3
+calls_total{verb="WATCH",path="x"} 100
+calls_total{verb="PUT",path="a\\"b"} 2.5
+calls_total_more{verb="GET"} 50
+other 7
+`;
+
+test("sums the samples of a counter whose labels match", () => {
+  expect(sumMetricSamples(TEXT, "calls_total", ({ verb }) => verb !== "WATCH")).toBe(5.5);
+  expect(sumMetricSamples(TEXT, "other", () => true)).toBe(7);
+  expect(sumMetricSamples(TEXT, "absent", () => true)).toBe(0);
+});
+
+test("a round runs every setup once per writer count, and rotates which setup goes first", () => {
+  expect(scheduleThroughputRound(["a", "b", "c"], [1, 8], 1)).toEqual([
+    ["b", 1],
+    ["c", 1],
+    ["a", 1],
+    ["b", 8],
+    ["c", 8],
+    ["a", 8],
+  ]);
+});
+
+test("each setup follows every other setup once, which balances carry-over effects", () => {
+  const pairs = [0, 1, 2, 3].flatMap((round) => {
+    const turns = scheduleThroughputRound(["a", "b", "c", "d"], [8], round).map(([who]) => who);
+    return turns.slice(1).map((who, at) => `${turns[at]}${who}`);
+  });
+  expect(pairs.sort().join(" ")).toBe("ab ac ad ba bc bd ca cb cd da db dc");
+});
+
+test("throughput ratios compare samples from the same round", () => {
+  const sample = (who: string, round: number, perSecond: number): ThroughputSample => ({
+    who,
+    writers: 8,
+    round,
+    perSecond,
+    p50: 1,
+    p99: 2,
+    restMs: 500,
+  });
+  const samples = [
+    sample("alone", 0, 100),
+    sample("porpoise", 0, 80),
+    sample("alone", 1, 50),
+    sample("porpoise", 1, 45),
+    sample("porpoise", 2, 9),
+  ];
+  expect(computeThroughputRatios(samples, "porpoise", "alone", 8)).toEqual([0.8, 0.9]);
+});

@@ -1,0 +1,28 @@
+/** Waits between measurements, so that replicas applying a backlog do not take CPU from the next setup. */
+import { sleep } from "../../kit/waits";
+import { computeCpuUtilisation, readCpuTicks } from "../cpuTicks";
+
+const SAMPLE_MS = 500;
+/** Tolerated utilisation above the idle level. One busy applier adds 0.5 on two cores. */
+const MARGIN = 0.15;
+const TIMEOUT_MS = 60_000;
+
+/** Returns the CPU utilisation over the next `ms`, from 0 to 1. */
+export async function measureCpuUtilisation(ms: number): Promise<number> {
+  const before = readCpuTicks();
+  await sleep(ms);
+  return computeCpuUtilisation(before, readCpuTicks());
+}
+
+/**
+ * Waits until utilisation is close to the idle level and returns the elapsed milliseconds. Throws on timeout.
+ */
+export async function waitForIdleCpu(idleUtilisation: number): Promise<number> {
+  const began = performance.now();
+  while ((await measureCpuUtilisation(SAMPLE_MS)) > idleUtilisation + MARGIN)
+    if (performance.now() - began > TIMEOUT_MS)
+      throw new Error(
+        "the CPU is still busy a minute after the load stopped; run the benchmark on an idle machine",
+      );
+  return Math.round(performance.now() - began);
+}

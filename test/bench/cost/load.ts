@@ -1,0 +1,81 @@
+/**
+ * Runs closed-loop writers and measures commit latency. Each transaction inserts one 100-byte row, with no
+ * pause. Runs as a separate process in the control plane's network namespace: `echo REQUEST | tsx
+ * test/bench/cost/load.ts`. Each input line is a JSON request, and each output line a JSON result.
+ */
+import { createInterface } from "node:readline";
+import { performance } from "node:perf_hooks";
+import { createConnection, type Connection } from "mysql2/promise";
+import { computePercentiles, type Percentiles } from "../../kit/command/percentiles";
+
+export interface WriteLoadRequest {
+  readonly host: string;
+  readonly port: number;
+  readonly user: string;
+  readonly password: string;
+  readonly database: string;
+  /** The CA certificate, in PEM format. */
+  readonly ca: string;
+  readonly writers: number;
+  /** Warm-up time for connections and caches, which is excluded from the result. */
+  readonly warmMs: number;
+  readonly ms: number;
+}
+
+export interface WriteLoadResult {
+  /** Commits per second. */
+  readonly perSecond: number;
+  /** Commit latency in milliseconds. */
+  readonly latency: Percentiles;
+}
+
+const TABLE = "porpoise_load";
+const FILL = "x".repeat(80);
+
+/** Throws if any writer fails, because a partial load would give a misleading result. */
+export async function runWriteLoad(request: WriteLoadRequest): Promise<WriteLoadResult> {
+  const { host, port, user, password, database, ca } = request;
+  const open = (): Promise<Connection> =>
+    createConnection({ host, port, user, password, database, ssl: { ca }, connectTimeout: 5000 });
+  const connections = await Promise.all(Array.from({ length: request.writers }, open));
+  try {
+    await connections[0]?.query(
+      `CREATE TABLE IF NOT EXISTS ${TABLE} (id BIGINT AUTO_INCREMENT PRIMARY KEY, fill CHAR(80))`,
+    );
+    const from = performance.now() + request.warmMs;
+    const to = from + request.ms;
+    const latencies = (await Promise.all(connections.map((one) => runWriter(one, from, to)))).flat();
+    const latency = computePercentiles(latencies.map((ms) => Math.round(ms * 1000) / 1000));
+    if (!latency) throw new Error("no transaction committed during the measurement");
+    return { perSecond: Math.round((latencies.length / request.ms) * 1000 * 10) / 10, latency };
+  } finally {
+    for (const connection of connections) connection.destroy();
+  }
+}
+
+/** Returns the latencies of the commits that started in [from, to). */
+async function runWriter(connection: Connection, from: number, to: number): Promise<number[]> {
+  const latencies: number[] = [];
+  for (let now = performance.now(); now < to; now = performance.now()) {
+    await connection.query(`INSERT INTO ${TABLE} (fill) VALUES (?)`, [FILL]);
+    if (now >= from) latencies.push(performance.now() - now);
+  }
+  return latencies;
+}
+
+function main(): void {
+  let last = Promise.resolve();
+  createInterface({ input: process.stdin })
+    .on("line", (line) => {
+      last = last
+        .then(() => runWriteLoad(JSON.parse(line) as WriteLoadRequest))
+        .then((answer) => console.log(JSON.stringify(answer)))
+        .catch((cause: unknown) => {
+          console.error(cause);
+          process.exit(1);
+        });
+    })
+    .on("close", () => void last.then(() => process.exit()));
+}
+
+if (require.main === module) main();

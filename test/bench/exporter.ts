@@ -1,0 +1,248 @@
+/**
+ * `make bench-exporter`: measures the overhead of spec.monitoring on a primary with TABLES=10000 tables and
+ * USERS=500 connected accounts. It measures the duration and CPU time of a scrape (LOOKS=20 scrapes), then
+ * compares throughput with a scrape every 15 s and without scrapes in alternating periods (ROUNDS=4 of
+ * MS=15000 each). Needs no sandbox. Writes out/exporter.json and docs/figures/exporter.json.
+ */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Connection } from "mysql2/promise";
+import { createConnection } from "mysql2/promise";
+import { MONITOR_GRANTS } from "../../capabilities/monitoring/account";
+import { readProcessUsage } from "../kit/cluster/usage";
+import {
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkResultRow,
+} from "../kit/command/result";
+import { readPositiveNumberFromEnv } from "../kit/command/environment";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  printProgressLine,
+  runTimedStep,
+} from "../kit/command/terminal";
+import { installMonitoringPackages } from "../kit/monitoring/packages";
+import {
+  createExporterAccount,
+  TestProcessGroup,
+  startMetricsPod,
+  type LoopbackMetricsPod,
+} from "../kit/monitoring/processes";
+import {
+  LoopbackCluster,
+  connectAsApplication,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
+import { sleep, waitUntil } from "../kit/waits";
+
+const CLIENTS = 8;
+/** Tables are created in parallel because mysqld spends most of the time waiting for the disk. */
+const DDL_CONNECTIONS = 8;
+const ROWS = 900;
+const GRANTS: typeof MONITOR_GRANTS = [...MONITOR_GRANTS, { scope: "*.*", privileges: ["SHOW VIEW"] }];
+const CONFIG = { max_connections: "700", innodb_buffer_pool_size: "512M", table_open_cache: "4000" };
+
+interface ExporterVariant {
+  readonly name: string;
+  /** Undefined for the baseline without scrapes. */
+  readonly pod?: LoopbackMetricsPod;
+}
+
+async function main(): Promise<void> {
+  const [tables, users] = [
+    readPositiveNumberFromEnv("TABLES", 10_000),
+    readPositiveNumberFromEnv("USERS", 500),
+  ];
+  const [looks, rounds, ms] = [
+    readPositiveNumberFromEnv("LOOKS", 20),
+    readPositiveNumberFromEnv("ROUNDS", 4),
+    readPositiveNumberFromEnv("MS", 15_000),
+  ];
+  await installMonitoringPackages();
+  const cluster = await LoopbackCluster.start({
+    net: 59,
+    members: 1,
+    template: true,
+    config: CONFIG,
+    ...RELAXED_FAILOVER_TIMING,
+  });
+  const started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-exporter-")));
+  try {
+    const primary = await cluster.waitForPrimary();
+    await cluster.putIntent({ initialised: true });
+    await prepareDatabase(cluster, primary);
+    await runTimedStep(`creating ${tables} tables`, () => createTables(primary, tables));
+    const userConnections = await runTimedStep(`creating and connecting ${users} accounts`, () =>
+      createConnectedUsers(primary, users),
+    );
+    const defaultPod = await startMetricsPod(started, cluster, 29_124);
+    const tableSizesPod = await startMetricsPod(started, cluster, 29_134, {
+      collectors: ["info_schema.tables"],
+    });
+    const variants: readonly ExporterVariant[] = [
+      { name: "no exporter" },
+      { name: "the exporter", pod: defaultPod },
+      { name: "with the sizes of tables", pod: tableSizesPod },
+    ];
+    const rows: BenchmarkResultRow[] = [];
+    for (const { name, pod } of variants)
+      if (pod)
+        rows.push(
+          ...(await runTimedStep(`${looks} scrapes: ${name}`, () =>
+            measureScrapes(primary, { name, pod, looks }),
+          )),
+        );
+    const clients = await Promise.all(
+      Array.from({ length: CLIENTS }, () => connectAsApplication(primary.host, 10_000)),
+    );
+    const perSecond = new Map(variants.map(({ name }) => [name, [] as number[]]));
+    for (let round = 0; round < rounds; round += 1)
+      for (const { name, pod } of rotate(variants, round)) {
+        // One scrape during each period corresponds to a scrape interval of 15 s.
+        const scrape = pod && sleep(ms / 3).then(() => pod.metrics());
+        const rate = await runTimedStep(`round ${round + 1}: ${name}`, () =>
+          measureReadThroughput(clients, ms),
+        );
+        await scrape;
+        perSecond.get(name)?.push(rate);
+      }
+    rows.push(...buildThroughputRows(perSecond));
+    for (const one of [...userConnections, ...clients]) one.destroy();
+    const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
+    const path = writeBenchmarkResult({ name: "exporter", seed: null, rows, ...none });
+    publishBenchmarkResult("exporter");
+    rows.forEach(({ row: name, p50, max, unit }) =>
+      printProgressLine(`${name}: ${p50} ${unit} (max ${max})`),
+    );
+    printCompletedStep(`results: ${path}`);
+  } finally {
+    await started.close();
+    await cluster.close();
+    await rm(started.directory, { recursive: true, force: true });
+  }
+}
+
+const rotate = <T>(all: readonly T[], by: number): T[] => [
+  ...all.slice(by % all.length),
+  ...all.slice(0, by % all.length),
+];
+
+async function prepareDatabase(cluster: LoopbackCluster, primary: LoopbackInstance): Promise<void> {
+  const canLogIn = (): Promise<boolean> =>
+    connectAsApplication(primary.host, 10_000).then(
+      (client) => (client.destroy(), true),
+      () => false,
+    );
+  await waitUntil("the application account to accept logins", canLogIn);
+  await createExporterAccount(cluster, GRANTS);
+  await primary.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
+  await primary.sql(
+    `INSERT INTO app.stock WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS}) SELECT i, i FROM n`,
+  );
+}
+
+async function createTables(primary: LoopbackInstance, count: number): Promise<void> {
+  // The tables need not survive a crash, so flushing is disabled while they are created.
+  const durable = "SET GLOBAL sync_binlog = 1, GLOBAL innodb_flush_log_at_trx_commit = 1";
+  await primary.sql("SET GLOBAL sync_binlog = 0, GLOBAL innodb_flush_log_at_trx_commit = 0");
+  const connections = await Promise.all(
+    Array.from({ length: DDL_CONNECTIONS }, () => connectAsApplication(primary.host, 10_000)),
+  );
+  let next = 0;
+  const make = async (connection: Connection): Promise<void> => {
+    for (let at = next++; at < count; at = next++)
+      await connection.query(
+        `CREATE TABLE t${at} (id INT PRIMARY KEY, name VARCHAR(50), at DATETIME, KEY (name))`,
+      );
+  };
+  await Promise.all(connections.map(make));
+  for (const connection of connections) connection.destroy();
+  await primary.sql(durable);
+}
+
+/** Creates `count` accounts and returns an open connection for each. */
+async function createConnectedUsers(
+  primary: LoopbackInstance,
+  count: number,
+): Promise<readonly Connection[]> {
+  const userConnections: Connection[] = [];
+  for (let at = 0; at < count; at += 1) {
+    const [user, password] = [`person${at}`, `pw-${at}`];
+    await primary.sql(`CREATE USER ${user} IDENTIFIED BY '${password}'`);
+    const ssl = { rejectUnauthorized: false };
+    userConnections.push(
+      await createConnection({ host: primary.host, port: LOOPBACK_PORTS.mysql, user, password, ssl }),
+    );
+  }
+  return userConnections;
+}
+
+/** Measures the cost of a scrape on an otherwise idle server. */
+async function measureScrapes(
+  primary: LoopbackInstance,
+  { name, pod, looks }: { readonly name: string; readonly pod: LoopbackMetricsPod; readonly looks: number },
+): Promise<BenchmarkResultRow[]> {
+  await pod.metrics();
+  const pids = {
+    mysqld: await primary.mysqldPid(),
+    mysqld_exporter: pod.exporter.pid ?? 0,
+    "Porpoise's program": pod.program.pid ?? 0,
+  };
+  const before = Object.values(pids).map((pid) => readProcessUsage(pid).cpuMs);
+  const times: number[] = [];
+  let bytes = 0;
+  for (let scrape = 0; scrape < looks; scrape += 1) {
+    const from = performance.now();
+    bytes = (await pod.metrics()).length;
+    times.push(performance.now() - from);
+  }
+  const after = Object.values(pids).map((pid) => readProcessUsage(pid).cpuMs);
+  return [
+    ...summariseMeasurements(`a look, ${name}`, "ms", times),
+    ...summariseMeasurements(`its answer, ${name}`, "KiB", [bytes / 1024]),
+    ...Object.keys(pids).flatMap((who, at) =>
+      summariseMeasurements(`CPU of ${who} for a look, ${name}`, "ms", [
+        ((after[at] ?? 0) - (before[at] ?? 0)) / looks,
+      ]),
+    ),
+  ];
+}
+
+/** Runs point queries on all clients and returns the statements per second. */
+async function measureReadThroughput(clients: readonly Connection[], ms: number): Promise<number> {
+  const until = performance.now() + ms;
+  const each = clients.map(async (client, at) => {
+    let count = 0;
+    while (performance.now() < until) {
+      await client.query(`SELECT left_over FROM stock WHERE id = ${1 + ((count * 7 + at) % ROWS)}`);
+      count += 1;
+    }
+    return count;
+  });
+  const counts = await Promise.all(each);
+  return (1_000 * counts.reduce((sum, count) => sum + count, 0)) / ms;
+}
+
+function buildThroughputRows(perSecond: ReadonlyMap<string, readonly number[]>): BenchmarkResultRow[] {
+  const [[bare, without = []] = ["", []], ...others] = [...perSecond];
+  return [
+    ...summariseMeasurements(`statements, ${bare}`, "1/s", without),
+    ...others.flatMap(([name, rates]) =>
+      summariseMeasurements(
+        `statements, ${name} / ${bare}`,
+        "",
+        rates.map((rate, round) => rate / (without[round] ?? NaN)),
+      ),
+    ),
+  ];
+}
+
+main()
+  .catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS))
+  .finally(() => process.exit());

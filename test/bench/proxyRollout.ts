@@ -1,0 +1,66 @@
+/** Watches how a cluster's proxy pods are replaced, for `make test-upgrade`. */
+import { buildProxyPodLabels } from "../../capabilities/network/proxy/deployment";
+import type { Pod } from "../../lib/kube/objects";
+import { kubectl } from "../../sandbox/kube";
+import { getSandboxKubeClient, type ClusterRef } from "../kit/cluster/read";
+import { sleep, waitFor } from "../kit/waits";
+
+const SAMPLE_MS = 500;
+/** The sidecar's log message when it starts draining: the current text, and the text of release 0.3.0. */
+const DRAIN_LOG_MESSAGES = ["draining client connections", "lets the clients go"];
+
+const listProxies = ({ namespace, name }: ClusterRef): Promise<readonly Pod[]> =>
+  getSandboxKubeClient().list<Pod>({
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace,
+    labels: buildProxyPodLabels(name),
+  });
+
+const isTerminating = ({ metadata }: Pod): boolean => metadata.deletionTimestamp !== undefined;
+
+const isServing = (pod: Pod): boolean =>
+  !isTerminating(pod) &&
+  pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
+
+/** Waits until exactly `count` proxy pods exist, all ready and of one revision. */
+export const waitForReadyProxyPods = (ref: ClusterRef, count: number, deadlineMs: number): Promise<void> =>
+  waitFor(`${count} ready proxy pods`, { deadlineMs, everyMs: SAMPLE_MS }, async () => {
+    const pods = await listProxies(ref);
+    const revisions = new Set(pods.map(({ metadata }) => metadata.labels?.["pod-template-hash"]));
+    const isSettled = pods.length === count && pods.every(isServing) && revisions.size === 1;
+    return isSettled ? { value: undefined } : `${pods.filter(isServing).length} of ${pods.length} are ready`;
+  });
+
+export interface ProxyRolloutStats {
+  readonly replaced: number;
+  /** Replaced pods that logged that they were draining their connections. */
+  readonly drained: number;
+  readonly fewestServing: number;
+  readonly mostTerminating: number;
+}
+
+/** Samples the proxy pods while `work` runs. */
+export async function observeProxyRollout(
+  ref: ClusterRef,
+  work: () => Promise<void>,
+): Promise<ProxyRolloutStats> {
+  const before = await listProxies(ref);
+  const drained = new Set<string>();
+  let fewestServing = before.length;
+  let mostTerminating = 0;
+  const finished = work().then(() => true);
+  while ((await Promise.race([finished, sleep(SAMPLE_MS)])) !== true) {
+    const pods = await listProxies(ref);
+    const terminating = pods.filter(isTerminating).map(({ metadata }) => metadata.name);
+    fewestServing = Math.min(fewestServing, pods.filter(isServing).length);
+    mostTerminating = Math.max(mostTerminating, terminating.length);
+    for (const name of terminating.filter((one) => !drained.has(one))) {
+      const log = await kubectl(["-n", ref.namespace, "logs", name, "-c", "guide"]).catch(() => "");
+      if (DRAIN_LOG_MESSAGES.some((message) => log.includes(message))) drained.add(name);
+    }
+  }
+  const remaining = new Set((await listProxies(ref)).map(({ metadata }) => metadata.name));
+  const replaced = before.filter(({ metadata }) => !remaining.has(metadata.name)).length;
+  return { replaced, drained: drained.size, fewestServing, mostTerminating };
+}

@@ -1,0 +1,181 @@
+/**
+ * Compares the topology and proxy variants (topologyVariants.ts), interleaved in one run. The argument
+ * selects the benchmark; without one, both run.
+ *
+ * `failover` (the second half of `make bench-failover`) measures write downtime and lost acknowledged rows
+ * for the scenarios in FORM_ROWS, FORM_N=5 times each.
+ * `cost` (the second half of `make bench-cost`) measures the throughput of 8 writers (ROUNDS=5 of MS=4000).
+ *
+ * Writes topologies-failover.json and topologies-cost.json to out/ and docs/figures.
+ */
+import { MYSQL_PORT } from "../../api/wire/agent";
+import { ensureInstalledInSandbox } from "../kit/cluster/install";
+import {
+  describeCurrentCommit,
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkMeasurements,
+} from "../kit/command/result";
+import { readPositiveNumberFromEnv } from "../kit/command/environment";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  printProgressLine,
+  runTimedStep,
+} from "../kit/command/terminal";
+import { getFirstErrorLine } from "../kit/errors";
+import { createSeededRandom } from "../kit/random";
+import { sleep } from "../kit/waits";
+import { WriteLoadProcess } from "./cost/loadProcess";
+import {
+  TOPOLOGY_VARIANTS,
+  TopologyVariantClusters,
+  type ClusterWithClients,
+  type TopologyVariant,
+} from "./topologyVariants";
+import { parseScenarioSelection, type FailoverScenarioName } from "./trials/scenarios";
+import { runFailoverTrial } from "./trials/trial";
+
+const WRITERS = 8;
+const DEFAULT_SCENARIOS = "mysqld-sigkill-8-writers,node-lost,partition,switchover";
+
+interface FailoverResults {
+  readonly gaps: Map<string, number[]>;
+  readonly lost: Map<string, number[]>;
+  readonly wrong: { divergent: number; falseFailovers: number };
+}
+
+async function main(): Promise<void> {
+  const [, , benchmark] = process.argv;
+  const rows = parseScenarioSelection(process.env["FORM_ROWS"] ?? DEFAULT_SCENARIOS);
+  const [n, rounds, ms] = [
+    readPositiveNumberFromEnv("FORM_N", 5),
+    readPositiveNumberFromEnv("ROUNDS", 5),
+    readPositiveNumberFromEnv("MS", 4_000),
+  ];
+  const draw = createSeededRandom(readPositiveNumberFromEnv("SEED", Date.now() % 100_000));
+  await ensureInstalledInSandbox(runTimedStep);
+  const clusters = await TopologyVariantClusters.start();
+  const found: FailoverResults = {
+    gaps: new Map(),
+    lost: new Map(),
+    wrong: { divergent: 0, falseFailovers: 0 },
+  };
+  try {
+    if (benchmark !== "failover") publishCost(await measureLoad(clusters, { rounds, ms }));
+    for (const [at, [round, variant]] of scheduleRounds(benchmark === "cost" ? 0 : n).entries()) {
+      printProgressLine(`round ${round + 1}: ${variant}`);
+      const door = await clusters.applyVariant(variant);
+      for (const name of rows) await runAndRecordTrial(variant, name, { door, draw, found });
+      // Publishes after each complete round, so that an interrupted run keeps its results.
+      if ((at + 1) % TOPOLOGY_VARIANTS.length === 0) publishDowntime(found, rows);
+    }
+  } finally {
+    await runTimedStep("deleting the clusters", () => clusters.remove());
+  }
+}
+
+/** Each round includes every variant and starts with a different one. */
+const scheduleRounds = (rounds: number): readonly (readonly [number, TopologyVariant])[] =>
+  Array.from({ length: rounds }, (_, round) =>
+    TOPOLOGY_VARIANTS.map(
+      (_form, at) => [round, TOPOLOGY_VARIANTS[(at + round) % TOPOLOGY_VARIANTS.length] ?? "raft"] as const,
+    ),
+  ).flat();
+
+async function measureLoad(
+  clusters: TopologyVariantClusters,
+  { rounds, ms }: { readonly rounds: number; readonly ms: number },
+): Promise<Map<TopologyVariant, number[]>> {
+  const perSecond = new Map<TopologyVariant, number[]>();
+  const loader = new WriteLoadProcess();
+  try {
+    for (const [round, variant] of scheduleRounds(rounds)) {
+      const { target } = (await clusters.applyVariant(variant)).subject;
+      const found = await loader.load({ ...target, port: MYSQL_PORT, writers: WRITERS, warmMs: 1_000, ms });
+      printProgressLine(`round ${round + 1}: ${variant}: ${found.perSecond} commits per second`);
+      appendValue(perSecond, variant, found.perSecond);
+      await sleep(1_500);
+    }
+  } finally {
+    loader.end();
+  }
+  return perSecond;
+}
+
+function appendValue<K>(to: Map<K, number[]>, key: K, value: number): void {
+  to.set(key, [...(to.get(key) ?? []), value]);
+}
+
+async function runAndRecordTrial(
+  variant: TopologyVariant,
+  name: FailoverScenarioName,
+  {
+    door,
+    draw,
+    found,
+  }: { readonly door: ClusterWithClients; readonly draw: () => number; readonly found: FailoverResults },
+): Promise<void> {
+  const key = `${variant}, ${name}`;
+  try {
+    const { raw } = await runFailoverTrial({ row: name, ...door, draw, commit: describeCurrentCommit() });
+    printProgressLine(`${key}: ${raw.outageMs} ms, ${raw.lost} of ${raw.acknowledged} rows lost`);
+    if (raw.outageMs !== undefined) appendValue(found.gaps, key, raw.outageMs);
+    appendValue(found.lost, key, raw.lost);
+    found.wrong.divergent += raw.divergent;
+    found.wrong.falseFailovers += raw.falseFailovers;
+  } catch (cause) {
+    printProgressLine(`${key}: failed: ${getFirstErrorLine(cause)}`);
+    await door.subject.repair();
+  }
+}
+
+function publishCost(perSecond: ReadonlyMap<TopologyVariant, readonly number[]>): void {
+  const baseline = perSecond.get("raft") ?? [];
+  const rows = TOPOLOGY_VARIANTS.flatMap((variant) => {
+    const rates = perSecond.get(variant) ?? [];
+    const ratios = rates.map((rate, round) => rate / (baseline[round] ?? NaN));
+    return [
+      ...summariseMeasurements(`${variant}: commits`, "1/s", rates),
+      ...summariseMeasurements(`${variant}: commits / raft`, "ratio", ratios),
+    ];
+  });
+  publish({ name: "topologies-cost", rows, faults: 0, lost: 0, divergent: 0, falseFailovers: 0 });
+}
+
+function publishDowntime(
+  { gaps, lost, wrong }: FailoverResults,
+  names: readonly FailoverScenarioName[],
+): void {
+  const listKeys = (variant: TopologyVariant): string[] => names.map((name) => `${variant}, ${name}`);
+  const rows = TOPOLOGY_VARIANTS.flatMap(listKeys).flatMap((key) => [
+    ...summariseMeasurements(key, "ms", gaps.get(key) ?? []),
+    ...summariseMeasurements(`${key}: acknowledged and lost`, "rows", lost.get(key) ?? []),
+  ]);
+  const losslessKeys = TOPOLOGY_VARIANTS.filter((variant) => variant !== "async").flatMap(listKeys);
+  const unexpectedlyLost = losslessKeys.flatMap((key) => lost.get(key) ?? []).reduce((a, b) => a + b, 0);
+  publish({
+    name: "topologies-failover",
+    rows,
+    faults: [...lost.values()].flat().length,
+    lost: unexpectedlyLost,
+    ...wrong,
+  });
+  if (unexpectedlyLost > 0)
+    throw new Error("acknowledged rows were lost in a topology whose commits wait for other members");
+}
+
+function publish(result: Omit<BenchmarkMeasurements, "seed">): void {
+  const path = writeBenchmarkResult({ ...result, seed: null });
+  // A run of selected scenarios must not replace the published results of a full run.
+  if (process.env["FORM_ROWS"] === undefined) publishBenchmarkResult(result.name);
+  for (const { row: name, p50, max, n, unit } of result.rows)
+    printProgressLine(`${name}: ${p50} ${unit} (max ${max}, n=${n})`);
+  printCompletedStep(`results: ${path}`);
+}
+
+main()
+  .catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS))
+  .finally(() => process.exit());

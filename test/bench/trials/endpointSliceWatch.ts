@@ -1,0 +1,74 @@
+/** Records when a watch delivers each EndpointSlice change, which is also when kube-proxy learns of it. */
+import { KubeConfig, Watch } from "@kubernetes/client-node";
+import { getSandboxPaths } from "../../../sandbox/config";
+import { sleep } from "../../kit/waits";
+
+interface Slice {
+  readonly endpoints?: readonly { readonly addresses?: readonly string[] }[] | null;
+}
+
+export interface EndpointSliceObservation {
+  /** Time in epoch milliseconds. */
+  readonly at: number;
+  readonly addresses: readonly string[];
+}
+
+/** Watches one EndpointSlice until closed, and reconnects if the watch breaks. */
+export class EndpointSliceWatch {
+  private readonly seen: EndpointSliceObservation[] = [];
+  private abort: AbortController | undefined;
+  private closed = false;
+
+  constructor(
+    private readonly namespace: string,
+    private readonly name: string,
+  ) {
+    void this.watchUntilClosed();
+  }
+
+  /** Returns the first observation at or after `since` that includes the address. */
+  findFirstWithAddress(address: string, since: number): EndpointSliceObservation | undefined {
+    return this.seen.find(({ at, addresses }) => at >= since && addresses.includes(address));
+  }
+
+  /** The time of the last change in epoch milliseconds, or 0 before the first observation. */
+  get changedAt(): number {
+    return this.seen.at(-1)?.at ?? 0;
+  }
+
+  /** The most recently observed addresses. */
+  get addresses(): readonly string[] {
+    return this.seen.at(-1)?.addresses ?? [];
+  }
+
+  close(): void {
+    this.closed = true;
+    this.abort?.abort();
+  }
+
+  private async watchUntilClosed(): Promise<void> {
+    const config = new KubeConfig();
+    config.loadFromFile(getSandboxPaths().kubeconfig);
+    while (!this.closed) {
+      await this.watchOnce(new Watch(config)).catch(() => undefined);
+      await sleep(200);
+    }
+  }
+
+  private async watchOnce(watch: Watch): Promise<void> {
+    const path = `/apis/discovery.k8s.io/v1/namespaces/${this.namespace}/endpointslices`;
+    const query = { fieldSelector: `metadata.name=${this.name}` };
+    await new Promise<void>((done, fail) => {
+      const onEvent = (_type: string, object: unknown): void => this.recordObservation(object as Slice);
+      watch.watch(path, query, onEvent, () => done()).then((abort) => (this.abort = abort), fail);
+    });
+  }
+
+  private recordObservation({ endpoints }: Slice): void {
+    this.seen.push({
+      at: Date.now(),
+      addresses: (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
+    });
+    if (this.seen.length > 1000) this.seen.splice(0, 500);
+  }
+}

@@ -1,0 +1,168 @@
+import { describe, expect, test } from "vitest";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { PUBLISHED_RESULTS_DIRECTORY } from "../../kit/command/result";
+import { computeMeanPhaseDurations, renderPhaseChart } from "./phaseChart";
+import { computeLogarithmicAxis, countValuesPerBin, renderHistogram } from "./histogram";
+import { parseTrialLog, type FailoverTrialRecord } from "./trialLog";
+import { formatTrialCsv, parseTrialCsv } from "./csv";
+import {
+  renderFailoverCharts,
+  PUBLISHED_FAILOVER_ROWS,
+  findRowsWithTooFewTrials,
+  buildFailoverResultRows,
+  computeSafetyTotals,
+  listTrialDurations,
+} from "./report";
+import { isFaultSupportedByBaseline, FAILOVER_SCENARIO_NAMES, FAILOVER_SCENARIOS } from "./scenarios";
+import { renderSvgText } from "../../kit/command/svg";
+
+const golden = (file: string): string => join(__dirname, "testdata", file);
+
+const buildTrial = (change: Partial<FailoverTrialRecord>): FailoverTrialRecord => ({
+  row: "mysqld-sigkill",
+  subject: "porpoise",
+  at: "2026-11-21T18:00:00.000Z",
+  commit: "abc",
+  outageMs: 300,
+  worstWriterMs: 320,
+  backMs: 2500,
+  cycleMs: 4000,
+  phasesMs: {
+    detection: 100,
+    votes: 50,
+    drain: 20,
+    publication: 30,
+    "kube-proxy": 60,
+    login: 25,
+    commit: 15,
+  },
+  acknowledged: 90,
+  lost: 0,
+  divergent: 0,
+  falseFailovers: 0,
+  ...change,
+});
+const TRIAL_RECORDS = [
+  buildTrial({}),
+  buildTrial({ outageMs: 280 }),
+  buildTrial({ outageMs: undefined, failed: 'no client, "none"' }),
+  buildTrial({ row: "mysqld-sigkill-8-writers", outageMs: 420, backMs: 2600 }),
+  buildTrial({ subject: "tuned", outageMs: 6400, phasesMs: undefined, lost: 2 }),
+];
+
+describe("failover charts", () => {
+  test("the histogram matches its golden file", async () => {
+    const panels = [
+      { title: "ours", colour: "#2f6fb3", values: [290, 300, 310, 420] },
+      { title: "theirs <tuned>", colour: "#d9823b", values: [6400, 6500] },
+      { title: "nobody", colour: "#000000", values: [] },
+    ];
+    await expect(renderHistogram("a row", panels)).toMatchFileSnapshot(golden("histogram.svg"));
+  });
+
+  test("the phase chart matches its golden file", async () => {
+    const stacks = [
+      {
+        row: "mysqld-sigkill",
+        splits: [
+          { detection: 100, votes: 50 },
+          { detection: 200, commit: 10 },
+        ],
+      },
+      { row: "partition", splits: [{ detection: 900, "kube-proxy": 80 }] },
+      { row: "unmeasured", splits: [] },
+    ];
+    await expect(renderPhaseChart("phases", stacks)).toMatchFileSnapshot(golden("bars.svg"));
+  });
+
+  test("the histogram axis spans whole decades, and every value falls into one bin", () => {
+    expect(computeLogarithmicAxis([290, 6400])).toEqual({ low: 2, high: 4 });
+    expect(computeLogarithmicAxis([])).toEqual({ low: 2, high: 3 });
+    const counts = countValuesPerBin([0, 99, 100, 101, 999, 1000, 5e9], { low: 2, high: 3 });
+    expect(counts.reduce((sum, count) => sum + count, 0)).toBe(7);
+    expect([counts[0], counts.at(-1)]).toEqual([4, 3]);
+  });
+
+  test("bar segments are the mean phase durations", () => {
+    const pieces = computeMeanPhaseDurations([{ detection: 100, commit: 20 }, { detection: 200 }]);
+    expect(pieces.filter(([, ms]) => ms > 0)).toEqual([
+      ["detection", 150],
+      ["commit", 10],
+    ]);
+  });
+
+  test("SVG text is escaped", () => {
+    expect(renderSvgText('a<b & "c"', { x: 1.004 })).toBe('<text x="1">a&lt;b &amp; &quot;c&quot;</text>');
+  });
+
+  test("renders a histogram for each measured scenario and one phase chart", () => {
+    expect([...renderFailoverCharts(TRIAL_RECORDS).keys()]).toEqual([
+      "failover-mysqld-sigkill.svg",
+      "failover-mysqld-sigkill-8-writers.svg",
+      "failover-ex-primary-back.svg",
+      "failover-phases.svg",
+    ]);
+  });
+});
+
+test("result rows are named by scenario and baseline, and rejoin time comes from the 8-writer SIGKILL trials", () => {
+  expect(buildFailoverResultRows(TRIAL_RECORDS).map(({ row, n, p50 }) => [row, n, p50])).toEqual([
+    ["mysqld-sigkill", 2, 280],
+    ["group-replication-tuned/mysqld-sigkill", 1, 6400],
+    ["mysqld-sigkill-8-writers", 1, 420],
+    ["ex-primary-back", 1, 2600],
+  ]);
+});
+
+test("a short run does not replace the published results of a full run", () => {
+  const many = Array.from({ length: 5 }, () => buildTrial({}));
+  expect(findRowsWithTooFewTrials(many, TRIAL_RECORDS)).toEqual(["mysqld-sigkill"]);
+  expect(findRowsWithTooFewTrials([...many, buildTrial({ row: "sigstop" })], many)).toEqual(["sigstop"]);
+  expect(findRowsWithTooFewTrials(TRIAL_RECORDS, many)).toEqual([
+    "mysqld-sigkill-8-writers",
+    "ex-primary-back",
+  ]);
+  expect(findRowsWithTooFewTrials([], many)).toEqual([]);
+  expect(findRowsWithTooFewTrials(many, many.slice(1))).toEqual([]); // One failed trial does not prevent publishing.
+});
+
+/** Guards against a short run overwriting the results that the documentation cites. */
+test("the published results have at least 20 trials for every scenario", () => {
+  const published = parseTrialCsv(readFileSync(join(PUBLISHED_RESULTS_DIRECTORY, "failover.csv"), "utf8"));
+  for (const name of PUBLISHED_FAILOVER_ROWS) {
+    expect(listTrialDurations(published, name, "porpoise").length, name).toBeGreaterThanOrEqual(20);
+    if (
+      FAILOVER_SCENARIO_NAMES.some(
+        (row) => row === name && !isFaultSupportedByBaseline(FAILOVER_SCENARIOS[row].fault),
+      )
+    )
+      continue;
+    for (const peer of ["tuned", "default"] as const)
+      expect(listTrialDurations(published, name, peer).length, `${peer} ${name}`).toBeGreaterThan(0);
+  }
+});
+
+test("safety totals count only Porpoise's trials, including failed ones", () => {
+  expect(computeSafetyTotals(TRIAL_RECORDS)).toEqual({ lost: 0, divergent: 0, falseFailovers: 0, faults: 4 });
+});
+
+test("the CSV has one line per trial, with no outage time for a failed trial", () => {
+  const lines = formatTrialCsv(TRIAL_RECORDS).trim().split("\n");
+  expect(lines).toHaveLength(6);
+  expect(lines[0]).toMatch(/^row,n,at,commit,outage_ms,.*,detection_ms,votes_ms,.*,failed$/);
+  expect(lines[2]).toMatch(/^mysqld-sigkill,2,2026-11-21T18:00:00.000Z,abc,280,320,2500,/);
+  expect(lines[3]).toMatch(/^mysqld-sigkill,3,[^,]*,abc,,.*,no client +none $/);
+  expect(new Set(lines.map((line) => line.split(",").length)).size).toBe(1);
+});
+
+test("trials survive a round trip through CSV, so that a later run can resume", () => {
+  const readable = TRIAL_RECORDS.map(({ failed, ...one }) =>
+    failed ? { ...one, failed: failed.replaceAll(/[",\n]/g, " ") } : one,
+  );
+  expect(parseTrialCsv(formatTrialCsv(TRIAL_RECORDS))).toEqual(readable);
+});
+
+test("ignores a truncated last line in the trial log", () => {
+  expect(parseTrialLog(`${JSON.stringify(buildTrial({}))}\n{"row":"sigs`)).toEqual([buildTrial({})]);
+});

@@ -1,0 +1,208 @@
+/** Runs one failover trial, which starts and ends with a healthy cluster. */
+import { findLongestWriteGap, measureWriteGapPerWriter } from "../../kit/clients/outage";
+import {
+  evaluateDataConsistency,
+  type DataConsistencyReport,
+  type WriterRunLog,
+} from "../../kit/clients/consistency";
+import { sleep, waitFor } from "../../kit/waits";
+import { getFirstErrorLine } from "../../kit/errors";
+import type { FailoverTrialClients } from "./clients";
+import { computeReconnectBoundaries, splitOutageIntoPhases } from "./phases";
+import type { FailoverTrialRecord } from "./trialLog";
+import {
+  POD_TERMINATING_FAULTS,
+  FAILOVER_SCENARIOS,
+  type FailoverTrialFault,
+  type FailoverScenarioName,
+} from "./scenarios";
+import type { FailoverTrialCluster } from "./trialCluster";
+import type { PrimaryAndTerm } from "../../kit/faults/incident";
+import type { InjectedFault } from "../../kit/faults/names";
+
+/** Group Replication with default settings takes 22 s to elect a primary. */
+const FAILOVER_TIMEOUT_MS = 90_000;
+const HEALTHY_TIMEOUT_MS = 180_000;
+const VERIFY_TIMEOUT_MS = 30_000;
+/**
+ * Clients write for this long before the fault. The random part keeps faults from synchronising with any
+ * timer.
+ */
+const WARM_UP_MS = { least: 150, spread: 600 };
+/**
+ * kube-proxy applies endpoint changes at most once per second. A fault injected sooner after the previous
+ * recovery would appear up to two seconds slower.
+ */
+const ENDPOINT_SETTLE_MS = 2_100;
+/**
+ * Polling pauses during a switchover, which is CPU-bound, because it would use a fifth of the CPU. Other
+ * faults are reverted as soon as a new primary is observed.
+ */
+const POLLING_PAUSE_MS = 1_200;
+const PLANNED_FAULTS: readonly FailoverTrialFault[] = ["transfer", "clients-cut", ...POD_TERMINATING_FAULTS];
+
+export interface FailoverTrialOptions {
+  readonly row: FailoverScenarioName;
+  readonly subject: FailoverTrialCluster;
+  readonly clients: FailoverTrialClients;
+  /** Returns a random number in [0, 1). */
+  readonly draw: () => number;
+  readonly commit: string;
+}
+
+export interface FailoverTrialResult {
+  readonly raw: FailoverTrialRecord;
+  readonly before: PrimaryAndTerm;
+  readonly after: PrimaryAndTerm;
+}
+
+/** Injects the fault, waits for the cluster to recover and verifies the data. Throws if a step times out. */
+export async function runFailoverTrial(options: FailoverTrialOptions): Promise<FailoverTrialResult> {
+  const { row, subject, clients, draw } = options;
+  const { fault, writers } = FAILOVER_SCENARIOS[row];
+  const began = Date.now();
+  await subject.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
+  await waitForStableEndpoints(subject);
+  const before = await subject.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
+  const inject = await subject.prepare(fault, before.primary);
+  const run = `${began.toString(36)}-${process.pid.toString(36)}`;
+  await clients.startRun(run, writers);
+  let recovery: Recovery;
+  try {
+    await sleep(WARM_UP_MS.least + draw() * WARM_UP_MS.spread);
+    const injected = await inject();
+    if (PLANNED_FAULTS.includes(fault)) await sleep(POLLING_PAUSE_MS);
+    recovery = await waitForRecovery(options, before, injected);
+  } catch (cause) {
+    await clients.stopRun().catch(() => undefined);
+    throw cause;
+  }
+  const totals = await clients.stopRun();
+  const dataCheck = await verifyTrialData(subject, [{ run, entries: clients.entries() }]);
+  const end = await subject.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
+  const raw: FailoverTrialRecord = {
+    row,
+    subject: subject.name,
+    at: new Date(recovery.at).toISOString(),
+    commit: options.commit,
+    ...(await measureOutage(options, recovery)),
+    cycleMs: Date.now() - began,
+    acknowledged: totals.acknowledged,
+    lost: dataCheck.lost.length,
+    divergent: dataCheck.divergent.length,
+    falseFailovers: end.term - recovery.after.term,
+  };
+  if (dataCheck.lost.length + dataCheck.divergent.length === 0 && process.env["LOGS"] !== "1")
+    clients.deleteLog();
+  return { raw, before, after: end };
+}
+
+/** All clusters in the run. An endpoint change in one of them delays kube-proxy's updates for the others. */
+const subjects = new Set<FailoverTrialCluster>();
+
+async function waitForStableEndpoints(subject: FailoverTrialCluster): Promise<void> {
+  subjects.add(subject);
+  await waitFor(
+    "the Service endpoints to stop changing",
+    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 50 },
+    () => {
+      const stableMs = Date.now() - Math.max(...[...subjects].map((one) => one.getLastEndpointChange()));
+      return stableMs >= ENDPOINT_SETTLE_MS ? { value: undefined } : `changed ${stableMs} ms ago`;
+    },
+  );
+}
+
+interface Recovery {
+  readonly at: number;
+  readonly after: PrimaryAndTerm;
+  readonly backAt: number;
+  readonly marks: Awaited<ReturnType<FailoverTrialCluster["readPhaseBoundaries"]>>;
+}
+
+/**
+ * Waits until a client has written to the new primary, reverts the fault, and waits for the former primary to
+ * rejoin.
+ */
+async function waitForRecovery(
+  { row, subject, clients }: FailoverTrialOptions,
+  before: PrimaryAndTerm,
+  injected: InjectedFault,
+): Promise<Recovery> {
+  let undo = injected.undo;
+  try {
+    const keepsPrimary = FAILOVER_SCENARIOS[row].fault === "clients-cut";
+    const after = keepsPrimary
+      ? before
+      : await subject.waitForNewPrimary(before, injected.at, FAILOVER_TIMEOUT_MS);
+    await clients.waitForCommit(Date.now(), FAILOVER_TIMEOUT_MS);
+    const marks = await subject.readPhaseBoundaries(injected.at, after);
+    await undo?.();
+    undo = undefined;
+    await subject.waitForRejoin(before.primary, HEALTHY_TIMEOUT_MS);
+    return { at: injected.at, after, backAt: Date.now(), marks };
+  } finally {
+    await undo?.();
+  }
+}
+
+type OutageMeasurements = Pick<
+  FailoverTrialRecord,
+  "outageMs" | "worstWriterMs" | "backMs" | "phasesMs" | "failed"
+>;
+
+async function measureOutage(
+  { clients }: FailoverTrialOptions,
+  { at, backAt, marks }: Recovery,
+): Promise<OutageMeasurements> {
+  const entries = clients.entries();
+  const window = { from: at, to: Date.now() };
+  const outage = findLongestWriteGap(entries, window);
+  const backMs = backAt - at;
+  if (!outage)
+    return Promise.resolve({
+      backMs,
+      failed: "cannot measure the outage: it needs an acknowledged write both before and after the fault",
+    });
+  const first = entries.find((entry) => entry.at === outage.firstOkAt && entry.outcome === "ok");
+  const clientBoundaries =
+    first === undefined ? [] : computeReconnectBoundaries(clients.connections(), first);
+  return {
+    outageMs: outage.ms,
+    worstWriterMs: Math.max(...measureWriteGapPerWriter(entries, window)),
+    backMs,
+    phasesMs: splitOutageIntoPhases([...marks, ...clientBoundaries], outage.lastOkAt, outage.firstOkAt),
+  };
+}
+
+/**
+ * Checks that every member has every acknowledged row and the same GTID set. With `checksums`, also compares
+ * all tables.
+ */
+export async function verifyTrialData(
+  subject: FailoverTrialCluster,
+  written: readonly WriterRunLog[],
+  checksums = false,
+): Promise<DataConsistencyReport> {
+  let last: DataConsistencyReport | undefined;
+  const probe = async (): Promise<{ value: DataConsistencyReport } | string> => {
+    const before = last;
+    last = evaluateDataConsistency(
+      await subject.readMemberData(written[0]?.run ?? "", { checksums }),
+      written,
+    );
+    // If the members agree and rows are missing in two consecutive checks, those rows are lost.
+    const isFinal =
+      last.lost.length === 0 || (before?.divergent.length === 0 && before.lost.length === last.lost.length);
+    return isFinal && last.divergent.length === 0
+      ? { value: last }
+      : `${last.lost.length} rows missing, ${last.divergent.join("; ")}`;
+  };
+  return waitFor(
+    "all members to have the same data",
+    { deadlineMs: VERIFY_TIMEOUT_MS, everyMs: 50 },
+    probe,
+  ).catch((cause: unknown) => {
+    if (!last) throw new Error(`failed to verify the data: ${getFirstErrorLine(cause)}`, { cause });
+    return last;
+  });
+}

@@ -1,0 +1,97 @@
+/** Starts the console with a fake API server and opens it in a browser. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { loadAll } from "js-yaml";
+import type { Browser, Page } from "playwright-core";
+import { startConsole } from "../../cli/console/server/app";
+import { AdmissionWarningCollector } from "../../cli/console/server/warnings";
+import { FakeConsoleKubeApi } from "./fakeApi";
+
+/** Generous, so that a busy machine does not fail the tests. */
+const BROWSER_TIMEOUT_MS = 180_000;
+
+export interface BrowserDisplayOptions {
+  readonly width: number;
+  readonly colorScheme: "light" | "dark";
+}
+
+export interface ConsoleBrowserSession {
+  readonly company: FakeConsoleKubeApi;
+  readonly page: Page;
+  /** Script errors and error messages from the browser. */
+  readonly complaints: readonly string[];
+  /** Opens a console page by its URL fragment. */
+  navigate(route: string): Promise<void>;
+  close(): Promise<void>;
+}
+
+export async function openConsoleSession(
+  browser: Browser,
+  display: BrowserDisplayOptions,
+  company = new FakeConsoleKubeApi(),
+): Promise<ConsoleBrowserSession> {
+  const warnings = new AdmissionWarningCollector();
+  company.warned = warnings.onWarning;
+  const connection = { api: company, namespace: "retail", context: "test", contexts: ["test"] };
+  const serving = await startConsole({
+    connection,
+    warnings,
+    only: undefined,
+    nowMs: company.nowMs,
+    fetchStatements: async () => company.statements(),
+  });
+  const context = await browser.newContext({
+    viewport: { width: display.width, height: 800 },
+    colorScheme: display.colorScheme,
+    locale: "en-GB",
+    timezoneId: "UTC",
+    reducedMotion: "reduce",
+  });
+  const page = await context.newPage();
+  page.setDefaultTimeout(BROWSER_TIMEOUT_MS);
+  const complaints: string[] = [];
+  page.on("pageerror", ({ message }) => complaints.push(message));
+  page.on("console", (message) => {
+    // The tests expect some 403 and 404 responses.
+    const isRefusal = /status of (403|404)/.test(message.text());
+    if (message.type() === "error" && !isRefusal) complaints.push(message.text());
+  });
+  await page.goto(serving.opening);
+  const root = page.url();
+  return {
+    company,
+    page,
+    complaints,
+    navigate: async (route) => void (await page.goto(`${root}#/${route}`)),
+    close: async () => {
+      await context.close();
+      await serving.close();
+    },
+  };
+}
+
+interface Role {
+  readonly rules?: readonly {
+    readonly apiGroups: readonly string[];
+    readonly resources: readonly string[];
+    readonly verbs: readonly string[];
+  }[];
+}
+
+/** Allows the requests that examples/policies/tenant.yaml allows. */
+export function loadTenantPermissions(): FakeConsoleKubeApi["mayDo"] {
+  const file = join(__dirname, "..", "..", "examples", "policies", "tenant.yaml");
+  const rules = (loadAll(readFileSync(file, "utf8")) as Role[]).flatMap((one) => one.rules ?? []);
+  return (verb, resource) => {
+    const [group = "", name = ""] = resource.startsWith("porpoise.dev/")
+      ? resource.split("/")
+      : ["", resource];
+    return rules.some(
+      ({ apiGroups, resources, verbs }) =>
+        apiGroups.includes(group) && resources.includes(name) && verbs.includes(verb),
+    );
+  };
+}
+
+export const allowOnlyClusterReads: FakeConsoleKubeApi["mayDo"] = (verb, resource) =>
+  resource === "porpoise.dev/mysqlclusters" && ["get", "list"].includes(verb);

@@ -1,0 +1,125 @@
+/**
+ * Simulates separate Kubernetes clusters. A replica cluster knows only its source's ID, plus either an
+ * address and a Secret, or a backup store.
+ */
+import { load } from "js-yaml";
+import { afterAll, beforeAll, expect } from "vitest";
+import { applyManifests } from "../../../../sandbox/kube";
+import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../kit/cluster/read";
+import { waitFor } from "../../../kit/waits";
+import {
+  createBackupAndWait,
+  countTableRows,
+  deleteBackup,
+  createBackupClaim,
+  queryPrimary,
+} from "../../backups";
+import { readPrimaryStatus, patchClusterSpec } from "../../members";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import {
+  waitUntilReplicating,
+  switchWritableSite,
+  runPluginCommand,
+  forcePromotionWithDataLoss,
+  readReplicaClusterStatus,
+  tryPluginCommand,
+  runWithWritersOnBothSites,
+} from "../../replicaClusters";
+
+const [HERE, THERE, VAULT] = ["here", "there", "vault"].map((name) => ({ namespace: E2E_NAMESPACE, name }));
+const STORES = [{ name: "shared", pvc: { claimName: "far-store" } }];
+
+const readClusterId = async (ref: ClusterRef) => (await readCluster(ref))?.status?.clusterId;
+
+/** Creates the cluster's link Secret as documented, and returns the `replicaOf` value that refers to it. */
+async function linkTo(ref: ClusterRef) {
+  const secret = load(await runPluginCommand(ref, "link")) as { metadata: { name: string } };
+  await applyManifests([{ ...secret, metadata: { ...secret.metadata, namespace: E2E_NAMESPACE } }]);
+  const endpoints = [{ host: `${ref.name}-primary.${E2E_NAMESPACE}.svc` }];
+  return { clusterId: await readClusterId(ref), endpoints, secretName: secret.metadata.name };
+}
+
+const waitForNoteCount = (ref: ClusterRef, count: number): Promise<void> =>
+  waitFor(`${ref.name} to have ${count} notes`, { deadlineMs: 60_000 }, async () => {
+    const has = await countTableRows(ref, "notes");
+    return has === count ? { value: undefined } : `it has ${has}`;
+  });
+
+beforeAll(async () => {
+  await ensureNamespace(E2E_NAMESPACE);
+  await createBackupClaim("far-store");
+  await applyCluster(HERE, { instances: 1, backup: { stores: STORES, archive: { interval: "5s" } } });
+  await waitForHealthyCluster(HERE, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: 1 });
+  await queryPrimary(HERE, "CREATE TABLE notes (id INT PRIMARY KEY)");
+  await applyCluster(THERE, { instances: 1, replicaOf: await linkTo(HERE) });
+  await waitUntilReplicating(THERE);
+  await patchClusterSpec(HERE, { replicaOf: await linkTo(THERE) });
+}, 600_000);
+afterAll(async () => {
+  await deleteBackup("far-first").catch(() => undefined);
+  await Promise.all([HERE, THERE, VAULT].map((ref) => deleteCluster(ref)));
+}, 300_000);
+
+clusterTest(
+  "promote on one side alone switches to a remote site, and back again",
+  async () => {
+    expect((await tryPluginCommand(THERE, "promote", "--forced")).said).toContain(
+      "Use a planned promotion, which loses no data",
+    );
+    await runWithWritersOnBothSites(
+      [
+        [HERE, 1],
+        [THERE, 1],
+      ],
+      async (writers) => {
+        await switchWritableSite("switchover to a remote site", { from: HERE, to: THERE, writers });
+        await switchWritableSite("failback from a remote site", { from: THERE, to: HERE, writers });
+      },
+    );
+    expect(await readReplicaClusterStatus(HERE)).toMatchObject({ state: "Writing" });
+    // There were exactly two switchovers: a request that was already granted is not repeated.
+    expect((await readPrimaryStatus(HERE)).site?.epoch).toBe(2);
+  },
+  THERE,
+);
+
+clusterTest(
+  "a replica cluster replicates from the archive alone and reports its lag",
+  async () => {
+    await createBackupAndWait("far-first", { cluster: HERE.name });
+    await queryPrimary(HERE, "INSERT INTO notes VALUES (1)");
+    const replicaOf = { clusterId: await readClusterId(HERE), store: "shared" };
+    await applyCluster(VAULT, {
+      instances: 1,
+      backup: { stores: STORES, archive: { enabled: false } },
+      replicaOf,
+    });
+    await waitUntilReplicating(VAULT);
+    await queryPrimary(HERE, "INSERT INTO notes VALUES (2)");
+    await waitForNoteCount(VAULT, 2);
+    expect(await runPluginCommand(VAULT, "status")).toContain("Replicating from the binary log archive");
+    await expect
+      .poll(() => runPluginCommand(VAULT, "status"), { timeout: 60_000, interval: 1_000 })
+      .toMatch(/Following, \d+ms behind: Replicating from the binary log archive\. This cluster has/);
+  },
+  VAULT,
+);
+
+clusterTest(
+  "a returning remote site detects the forced promotion, discards unreplicated rows and becomes a replica",
+  async () => {
+    await forcePromotionWithDataLoss(HERE, THERE, () => queryPrimary(HERE, "INSERT INTO notes VALUES (3)"));
+    await runPluginCommand(VAULT, "promote", "--forced", "--accept-data-loss");
+    await queryPrimary(VAULT, "INSERT INTO notes VALUES (9)");
+    await queryPrimary(THERE, "INSERT INTO notes VALUES (4), (5)");
+    await runPluginCommand(HERE, "start");
+    await waitUntilReplicating(HERE);
+    await waitForNoteCount(HERE, 4);
+    expect((await readReplicaClusterStatus(HERE))?.givenUp).toMatch(/^1 transaction /);
+    await runPluginCommand(HERE, "promote");
+    await queryPrimary(HERE, "INSERT INTO notes VALUES (3)");
+    await waitForNoteCount(THERE, 5);
+  },
+  HERE,
+);

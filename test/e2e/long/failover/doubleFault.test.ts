@@ -1,0 +1,143 @@
+/**
+ * Injects a second fault during recovery from the first. test/faults draws such combinations at random; here
+ * each runs once on Kubernetes.
+ */
+import { describe } from "vitest";
+import type { MemberStatus } from "../../../../api/wire/memberStatus";
+import { readMemberStatuses } from "../../../kit/cluster/read";
+import { getPrimaryAndTerm } from "../../../kit/faults/incident";
+import type { InstancePodSnapshot, ClusterStateSnapshot } from "../../../kit/cluster/snapshot";
+import { waitFor } from "../../../kit/waits";
+import { killPodProcess, freezePodProcess } from "../../../../sandbox/faults";
+import { kubectl } from "../../../../sandbox/kube";
+import {
+  E2E_NAMESPACE,
+  getNamespacedPodName,
+  clusterTest,
+  runUnderWriteLoad,
+  waitForClusterRecovery,
+  ensureHealthyCluster,
+} from "../../sharedCluster";
+import { checkWriteGap } from "../../writeGap";
+
+/** Covers two elections and the return of a member, without which no commit is acknowledged. */
+const MAX_DOUBLE_OUTAGE_MS = 60_000;
+/**
+ * The initial timeout for polling an agent, doubled on each attempt. It is short so that one busy agent does
+ * not hide the state of the others.
+ */
+const POLL_TIMEOUT_MS = 200;
+
+interface DoubleFault {
+  readonly name: string;
+  /** Injects the first fault and returns its time (epoch ms). */
+  readonly first: (start: ClusterStateSnapshot) => Promise<number>;
+  /** Matches the member state that triggers the second fault. */
+  readonly moment: (status: MemberStatus) => boolean;
+  /** Whose mysqld the second fault kills: the matching member's or the primary's. */
+  readonly then: "itself" | "the primary";
+}
+
+const killPrimary = async (start: ClusterStateSnapshot): Promise<number> =>
+  (await killPodProcess(getNamespacedPodName(getPrimaryAndTerm(start).primary), "mysqld")).at;
+
+/** Deletes a replica's data directory but not its agent's state, which forces a clone. */
+async function emptyReplica(start: ClusterStateSnapshot): Promise<number> {
+  const { primary } = getPrimaryAndTerm(start);
+  const replica = start.pods.find(({ instance }) => instance !== primary)?.name ?? "";
+  const at = Date.now();
+  // Freeze mysqld, which would otherwise create new files or exit during the deletion.
+  await freezePodProcess(`${E2E_NAMESPACE}/${replica}`, "mysqld");
+  await kubectl([
+    "-n",
+    E2E_NAMESPACE,
+    "exec",
+    replica,
+    "-c",
+    "mysql",
+    "--",
+    "sh",
+    "-c",
+    "rm -rf /data/mysql/*",
+  ]);
+  await killPodProcess(`${E2E_NAMESPACE}/${replica}`, "mysqld");
+  return at;
+}
+
+const DOUBLE_FAULTS: readonly DoubleFault[] = [
+  {
+    name: "the candidate's mysqld dies during its election or promotion",
+    first: killPrimary,
+    moment: ({ phase }) => /requesting votes to become primary|^elected in term/.test(phase),
+    then: "itself",
+  },
+  {
+    name: "the new primary's mysqld dies while the old primary is rewound",
+    first: killPrimary,
+    moment: ({ mysqld }) => mysqld === "rewinding",
+    then: "the primary",
+  },
+  {
+    name: "the primary's mysqld dies during a clone",
+    first: emptyReplica,
+    moment: ({ mysqld }) => mysqld === "cloning",
+    then: "the primary",
+  },
+];
+
+/**
+ * Returns the member in the trigger state, or undefined if that state passed between two polls. It polls the
+ * agents directly because the cluster status lags too much.
+ */
+function waitForTriggerState(
+  start: ClusterStateSnapshot,
+  { name, moment }: DoubleFault,
+  pollTimeoutMs: number,
+): Promise<MemberStatus | undefined> {
+  const { term } = getPrimaryAndTerm(start);
+  return waitFor(name, { deadlineMs: 60_000, everyMs: 5 }, async () => {
+    const members = [...(await readMemberStatuses(start.pods, pollTimeoutMs)).values()];
+    const found = members.find(moment);
+    // Every recovery ends in a later term or with cloned data.
+    const isNew = ({ name: of, ...one }: MemberStatus): boolean =>
+      one.term > term || one.serverUuid !== start.members.get(of)?.serverUuid;
+    const isOver = members.length === 3 && members.every(({ ready }) => ready) && members.some(isNew);
+    if (found || isOver) return { value: found };
+    return members.map(({ name: of, phase }) => `${of} ${phase}`).join("; ");
+  });
+}
+
+/** Injects the first fault, and repeats it if the trigger state was missed. */
+async function injectFirstFault(
+  double: DoubleFault,
+): Promise<{ readonly start: ClusterStateSnapshot; readonly at: number; readonly there: MemberStatus }> {
+  for (let tries = 0; tries < 5; tries += 1) {
+    const start = await ensureHealthyCluster();
+    const at = await double.first(start);
+    const there = await waitForTriggerState(start, double, POLL_TIMEOUT_MS * 2 ** tries);
+    if (there) return { start, at, there };
+  }
+  throw new Error(`${double.name}: the trigger state was not observed in 5 attempts`);
+}
+
+/** Returns the member with the primary role, even if its promotion is not complete. */
+const waitForElectedPrimary = (pods: readonly InstancePodSnapshot[]): Promise<string> =>
+  waitFor("a leader", { deadlineMs: 30_000, everyMs: 5 }, async () => {
+    const members = [...(await readMemberStatuses(pods)).values()];
+    const leader = members.find(({ role }) => role === "primary");
+    return leader ? { value: leader.name } : "there is no primary";
+  });
+
+describe("all members recover without losing an acknowledged row when", () => {
+  for (const double of DOUBLE_FAULTS)
+    clusterTest(double.name, () =>
+      runUnderWriteLoad({}, async (writers) => {
+        const { start, at, there } = await injectFirstFault(double);
+        const victim = double.then === "itself" ? there.name : await waitForElectedPrimary(start.pods);
+        await killPodProcess(getNamespacedPodName(victim), "mysqld");
+        await writers.waitForCommit(Date.now(), 60_000);
+        await waitForClusterRecovery(start, { sameTerm: false });
+        checkWriteGap(double.name, writers, at, MAX_DOUBLE_OUTAGE_MS);
+      }),
+    );
+});

@@ -1,0 +1,122 @@
+/**
+ * Checks that every acknowledged row is on every instance and that all instances are identical (I1, I10).
+ * Each instance is read directly, over TLS at its pod's address.
+ */
+import { formatCount } from "../../../lib/formatCount";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import { resourceNames } from "../../../api/kinds/names";
+import { readApplicationCredentials } from "./access";
+import { readInstancePods, type ClusterRef } from "../cluster/read";
+import { formatWriterRowKey, type InstanceDataSnapshot } from "./member";
+import type { WriteLogEntry } from "./outage";
+import { getClientHost } from "./host";
+import { waitFor } from "../waits";
+
+/** The rows that the clients wrote in one run. */
+export interface WriterRunLog {
+  readonly run: string;
+  readonly entries: readonly WriteLogEntry[];
+}
+
+export interface DataConsistencyReport {
+  readonly instances: number;
+  readonly tables: number;
+  readonly acknowledged: number;
+  /** The number of commits of unknown outcome. Each must be on all instances or on none. */
+  readonly unknown: number;
+  /** Acknowledged rows that at least one instance lacks. */
+  readonly lost: readonly string[];
+  /** How instances differ from the first. */
+  readonly divergent: readonly string[];
+}
+
+/** Compares the instances with each other and with the acknowledged commits. */
+export function evaluateDataConsistency(
+  snapshots: readonly InstanceDataSnapshot[],
+  written: readonly WriterRunLog[],
+): DataConsistencyReport {
+  const entries = written.flatMap(({ run, entries: own }) => own.map((entry) => ({ ...entry, run })));
+  const acknowledged = entries.filter(({ outcome }) => outcome === "ok");
+  const lost = acknowledged
+    .map(({ run, writer, seq }) => formatWriterRowKey(run, writer, seq))
+    .flatMap((row) =>
+      snapshots.filter(({ rows }) => !rows.has(row)).map(({ instance }) => `${row} on ${instance}`),
+    );
+  return {
+    instances: snapshots.length,
+    tables: Object.keys(snapshots[0]?.checksums ?? {}).length,
+    acknowledged: acknowledged.length,
+    unknown: entries.length - acknowledged.length,
+    lost,
+    divergent: snapshots
+      .slice(1)
+      .flatMap((snapshot) => describeDifferences(snapshots[0] ?? snapshot, snapshot)),
+  };
+}
+
+function describeDifferences(first: InstanceDataSnapshot, other: InstanceDataSnapshot): string[] {
+  const found: string[] = [];
+  if (!areGtidSetsEqual(first.executed, other.executed)) {
+    found.push(`gtid_executed ${other.executed} instead of ${first.executed}`);
+  }
+  for (const table of new Set([...Object.keys(first.checksums), ...Object.keys(other.checksums)])) {
+    const [a, b] = [first.checksums[table], other.checksums[table]];
+    if (a !== b) found.push(`${table} has checksum ${b ?? "none"} instead of ${a ?? "none"}`);
+  }
+  return found.length === 0 ? [] : [`${other.instance} differs from ${first.instance}: ${found.join("; ")}`];
+}
+
+function areGtidSetsEqual(a: string, b: string): boolean {
+  const [left, right] = [parseGtidSet(a), parseGtidSet(b)];
+  return containsGtidSet(left, right) && containsGtidSet(right, left);
+}
+
+/** Also requires at least one instance and one acknowledged row, so that an empty check cannot pass. */
+export const isDataConsistent = ({
+  lost,
+  divergent,
+  acknowledged,
+  instances,
+}: DataConsistencyReport): boolean =>
+  lost.length === 0 && divergent.length === 0 && acknowledged > 0 && instances > 0;
+
+/** Summarises the report in one sentence, with the first examples of any problems. */
+export function formatConsistencyReport(report: DataConsistencyReport): string {
+  const { lost, divergent, acknowledged, instances, tables } = report;
+  if (acknowledged === 0) return "no write was acknowledged, so there is nothing to check";
+  if (isDataConsistent(report)) {
+    return `${acknowledged} acknowledged rows are on all ${instances} instances; the GTID sets and the checksums of ${formatCount(tables, "table")} match`;
+  }
+  const examples = [...lost.slice(0, 3), ...divergent.slice(0, 3)].join("; ");
+  return `${formatCount(lost.length, "acknowledged row")} missing, ${formatCount(divergent.length, "instance")} diverged: ${examples}`;
+}
+
+/**
+ * Checks a cluster after the last write, giving replicas `deadlineMs` to catch up. If the data is still
+ * inconsistent then, the report is returned rather than thrown.
+ */
+export async function checkDataConsistency(
+  ref: ClusterRef,
+  written: readonly WriterRunLog[],
+  { deadlineMs = 30_000, instances = 3 } = {},
+): Promise<DataConsistencyReport> {
+  let last: DataConsistencyReport | undefined;
+  await waitFor("identical data on all instances", { deadlineMs, everyMs: 500 }, async () => {
+    // A witness holds no data.
+    const pods = (await readInstancePods(ref)).filter(
+      ({ instance }) => instance !== resourceNames.witness(ref.name),
+    );
+    if (pods.length !== instances) return `${pods.length} of ${instances} pods exist`;
+    const runs = written.map(({ run }) => run);
+    const access = await readApplicationCredentials(ref);
+    const snapshots = await Promise.all(
+      pods.map(({ instance, ip = "" }) => getClientHost().readInstanceData(access, { instance, ip, runs })),
+    );
+    last = evaluateDataConsistency(snapshots, written);
+    return isDataConsistent(last) ? { value: last } : formatConsistencyReport(last);
+  }).catch((cause: unknown) => {
+    if (!last) throw cause;
+  });
+  if (!last) throw new Error("the consistency check produced no report"); // Unreachable.
+  return last;
+}

@@ -1,0 +1,107 @@
+/** Runs the controller for MySQLUsers and MySQLDatabases step by step, against a fake API and fake agents. */
+import { CLEANUP_FINALIZER } from "../../../api/kinds/labels";
+import type { MySQLDatabaseSpec } from "../../../api/kinds/mysqldatabase";
+import type { MySQLUserSpec } from "../../../api/kinds/mysqluser";
+import type {
+  AccountResource,
+  AccountResourceValidators,
+} from "../../../capabilities/accounts/users/resources";
+import { AccountController } from "../../../capabilities/accounts/users/accountController";
+import type { Secret } from "../../../lib/kube/objects";
+import { FakeAgents, FakeKube, buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "./fakes";
+
+export const SAMPLE_PRIMARY_AGENT = {
+  name: "shop-0",
+  leadership: "shop-0.1 in term 1",
+  clusterId: "c1",
+  address: { ip: "10.0.0.1", host: "shop-0-0.shop-instances.retail.svc" },
+  credentials: { certificate: "c", key: "k", authority: "a" },
+};
+
+export class AccountsTestHarness {
+  readonly kube = new FakeKube();
+  readonly agents = new FakeAgents();
+  readonly rules: AccountResourceValidators = { user: () => [], database: () => [] };
+  controller!: AccountController;
+  now = new Date("2026-11-21T12:00:00Z");
+  private uids = 0;
+
+  constructor() {
+    this.kube.put(buildSampleCluster({}, { annotations: { "porpoise.dev/initialised": "true" } }));
+    this.restartController();
+  }
+
+  /** Replaces the controller, which discards its in-memory state. */
+  restartController(): void {
+    const { kube, agents, rules } = this;
+    this.controller = new AccountController({
+      kube,
+      agents,
+      settings: SAMPLE_CONTROLLER_SETTINGS,
+      rules,
+      now: () => this.now,
+      readCluster: (namespace, name) =>
+        kube.get({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", namespace, name }) as Promise<never>,
+    });
+    void this.controller.stop(); // Tests trigger each reconcile explicitly.
+    this.controller.places.update("retail/shop", {
+      leader: SAMPLE_PRIMARY_AGENT,
+      authority: "CA",
+      host: "shop.retail.svc.cluster.local",
+      port: 3306,
+    });
+  }
+
+  /** Simulates `kubectl apply`. */
+  put(
+    kind: AccountResource["kind"],
+    name: string,
+    spec: object,
+    more: Partial<AccountResource["metadata"]> = {},
+  ): void {
+    const uid = `u${(this.uids += 1)}`;
+    const metadata = { name, namespace: "retail", uid, generation: 1, finalizers: [CLEANUP_FINALIZER] };
+    const object = { apiVersion: "porpoise.dev/v1", kind, metadata: { ...metadata, ...more }, spec };
+    this.kube.put(object);
+  }
+
+  applyUser(name: string, spec: Omit<MySQLUserSpec, "cluster"> = {}, more = {}): void {
+    this.put("MySQLUser", name, { cluster: "shop", ...spec }, more);
+  }
+
+  applyDatabase(name: string, spec: Omit<MySQLDatabaseSpec, "cluster"> = {}, more = {}): void {
+    this.put("MySQLDatabase", name, { cluster: "shop", ...spec }, more);
+  }
+
+  /** Delivers watch events for all objects, then reconciles. */
+  async reconcile(times = 2): Promise<void> {
+    for (let at = 0; at < times; at += 1) {
+      for (const kind of ["MySQLUser", "MySQLDatabase", "Secret"])
+        this.kube.all(kind).forEach((one) => this.controller.note(one));
+      await this.controller.reconcile("retail/shop");
+    }
+  }
+
+  find(key: string): AccountResource {
+    return this.kube.find<AccountResource>(key)!;
+  }
+
+  /** Returns "<phase>: <message of the Ready condition>". */
+  describeStatus(key: string): string {
+    const { phase = "", conditions = [] } = this.find(key)?.status ?? {};
+    return `${phase}: ${conditions.find(({ type }) => type === "Ready")?.message ?? ""}`;
+  }
+
+  /** Returns a Secret's decoded values. */
+  readSecret(name: string): Record<string, string> {
+    const { data = {} } = this.kube.find<Secret>(`Secret retail/${name}`)!;
+    return Object.fromEntries(
+      Object.entries(data).map(([key, value]) => [key, Buffer.from(value, "base64").toString()]),
+    );
+  }
+
+  /** Returns the password hashes that were sent to the primary for a user. */
+  getSentHashes(owner = "retail/api"): readonly string[] {
+    return this.agents.wantedAccounts?.users.find((one) => one.owner === owner)?.hashes ?? [];
+  }
+}

@@ -1,0 +1,383 @@
+/** Fixtures for controller tests: a sample cluster, an in-memory Kubernetes API and scriptable agents. */
+import { readFileSync, writeFileSync } from "node:fs";
+import type { V1PodSpec } from "@kubernetes/client-node";
+import { dump } from "js-yaml";
+import { expect } from "vitest";
+import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
+import type { PasswordsResponse, PasswordsRequest } from "../../../api/wire/passwords";
+import type { UpgradeFinding } from "../../../api/wire/upgradeCheck";
+import type { DataVerificationReport, DataVerificationRequest } from "../../../api/wire/verification";
+import type { DesiredAccounts } from "../../../api/wire/users";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { AGENT_SAFETY_LEVEL } from "../../../api/wire/safetyFixes";
+import type { SwitchoverResponse } from "../../../api/wire/transfer";
+import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../../api/wire/restore";
+import type { WriterRoleResponse, WriterRoleRequest } from "../../../api/wire/site";
+import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { buildInstanceHostname } from "../../../api/kinds/names";
+import { readInstallationImages } from "../../../api/mysql/images";
+import { toDefaultedCluster, type DefaultedCluster } from "../../../capabilities/core/cluster/cluster";
+import {
+  AgentTooOldError,
+  type AgentAddress,
+  type AgentBundle,
+  type AgentClient,
+  type AgentTlsCredentials,
+} from "../../../lib/agentClient/client";
+import {
+  describeObjectRef,
+  toObjectRef,
+  type KubeObject,
+  type KubeObjectRef,
+} from "../../../lib/kube/objects";
+import type { ControllerSettings } from "../../../capabilities/core/cluster/settings";
+import {
+  type ContainerResizeRequest,
+  type KubeClient,
+  KubeError,
+  type KubeListQuery,
+} from "../../../lib/kube/port";
+
+export const SAMPLE_CONTROLLER_SETTINGS: ControllerSettings = {
+  images: readInstallationImages({
+    PORPOISE_IMAGE: "localhost/porpoise/porpoise:0.1.0",
+    PORPOISE_MYSQL_IMAGE: "localhost/porpoise/mysql",
+  }),
+  clusterDomain: "cluster.local",
+};
+
+/** Cluster "shop" in namespace "retail", as the API server stores it. */
+export function buildSampleCluster(
+  spec: MySQLClusterSpec = {},
+  metadata: Partial<MySQLCluster["metadata"]> = {},
+): DefaultedCluster {
+  const identity = {
+    name: "shop",
+    namespace: "retail",
+    uid: "4b0c1a5e-0000-4000-8000-000000000001",
+    generation: 1,
+  };
+  return toDefaultedCluster({
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLCluster",
+    metadata: { ...identity, resourceVersion: "1", ...metadata },
+    spec,
+  });
+}
+
+/** Builds the EndpointSlice of shop-primary as the primary's agent writes it. */
+export function buildSamplePrimarySlice(
+  ip = "10.0.0.1",
+  pod = "shop-0-0",
+): KubeObject & { readonly endpoints: readonly object[] } {
+  const labels = { "kubernetes.io/service-name": "shop-primary", "porpoise.dev/cluster": "shop" };
+  return {
+    apiVersion: "discovery.k8s.io/v1",
+    kind: "EndpointSlice",
+    metadata: {
+      name: "shop-primary",
+      namespace: "retail",
+      labels,
+      annotations: { "porpoise.dev/term": "1" },
+    },
+    endpoints: [{ addresses: [ip], targetRef: { kind: "Pod", name: pod, namespace: "retail" } }],
+  };
+}
+
+/** Builds the status of a ready replica in term 1. */
+export function buildSampleMemberStatus(name: string, values: Partial<MemberStatus> = {}): MemberStatus {
+  return {
+    name,
+    memberId: `${name}.1`,
+    agentVersion: "0.1.0",
+    generation: 1,
+    role: "replica",
+    term: 1,
+    ready: true,
+    phase: "following",
+    mysqld: "running",
+    closed: false,
+    errant: "",
+    safetyLevel: AGENT_SAFETY_LEVEL,
+    ...values,
+  };
+}
+
+/** Fake agents, by instance name. An instance without an entry in `members` is unresponsive. */
+export class FakeAgents implements AgentClient {
+  readonly members = new Map<string, MemberStatus>();
+  /** Members of other clusters, by host name. */
+  readonly elsewhere = new Map<string, MemberStatus>();
+  readonly intents = new Map<string, ClusterIntent[]>();
+  /** The requests received, in order, such as "transfer shop-0" or "renew shop-1 <sha256>". */
+  readonly asked: string[] = [];
+  /** The response to an in-place restore request. Undefined simulates a connection reset. */
+  restoreAnswer: InPlaceRestoreResponse | { readonly refused: string } | undefined = { done: true };
+  /** The response to a switchover request. */
+  transferAnswer: SwitchoverResponse = { accepted: true, term: 1 };
+
+  async status({ host }: AgentAddress, credentials: AgentTlsCredentials): Promise<MemberStatus> {
+    if (credentials.key === "") throw new Error("no key");
+    const found =
+      [...this.members.values()].find(({ name }) => buildInstanceHostname("shop", name, "retail") === host) ??
+      this.elsewhere.get(host);
+    if (!found) throw new Error("no answer in time");
+    return found;
+  }
+
+  async putIntent({ host }: AgentAddress, _credentials: AgentTlsCredentials, intent: ClusterIntent) {
+    this.intents.set(host, [...(this.intents.get(host) ?? []), intent]);
+    return { generation: intent.generation };
+  }
+
+  async transfer({ host }: AgentAddress) {
+    this.asked.push(`transfer ${this.parseInstanceName(host)}`);
+    return this.transferAnswer;
+  }
+
+  async upgradeAgent({ host }: AgentAddress, _credentials: AgentTlsCredentials, { sha256 }: AgentBundle) {
+    this.asked.push(`renew ${this.parseInstanceName(host)} ${sha256}`);
+    return { sha256, restarts: true };
+  }
+
+  async restore({ host }: AgentAddress, _credentials: AgentTlsCredentials, wanted: InPlaceRestoreRequest) {
+    this.asked.push(
+      `${wanted.step} ${"take" in wanted ? wanted.take : wanted.what} of ${this.parseInstanceName(host)}`,
+    );
+    if (!this.restoreAnswer) throw new Error("read ECONNRESET");
+    return this.restoreAnswer;
+  }
+
+  /** The outcome of planning a quorum recovery: the possible data loss, or the reason for rejection. */
+  recoverable: { readonly mayBeLost: string } | { readonly refused: string } = {
+    refused: "a majority answers",
+  };
+  /** Called when a member is told to recover from quorum loss. */
+  onRecover: (name: string) => void = () => undefined;
+
+  async planRecovery({ host }: AgentAddress) {
+    this.asked.push(`plan ${this.parseInstanceName(host)}`);
+    if ("refused" in this.recoverable) return this.recoverable;
+    const held = { term: 3, lastTerm: 3, received: "", reachable: [], missing: [] };
+    return { token: "t0ken", clusterId: "another", ...held, ...this.recoverable };
+  }
+
+  async recover({ host }: AgentAddress, _credentials: AgentTlsCredentials, token: string) {
+    this.asked.push(`recover ${this.parseInstanceName(host)} ${token}`);
+    this.onRecover(this.parseInstanceName(host));
+    return { clusterId: "another" };
+  }
+
+  /** The progress of a data verification. "old" simulates an agent that does not support it. */
+  compared: DataVerificationReport | "old" = {
+    instances: ["shop-0", "shop-1", "shop-2"],
+    tables: 2,
+    tablesDone: 0,
+    rows: 0,
+    different: [],
+    skipped: [],
+    done: false,
+  };
+
+  async verify({ host }: AgentAddress, _credentials: AgentTlsCredentials, { id }: DataVerificationRequest) {
+    this.asked.push(`verify ${this.parseInstanceName(host)} ${id}`);
+    if (this.compared === "old")
+      throw new AgentTooOldError(`the agent of ${this.parseInstanceName(host)} is of an older release`);
+    return this.compared;
+  }
+
+  /** Handles a disaster recovery request. The first argument is the instance's host name. */
+  onSite: (name: string, request: WriterRoleRequest) => WriterRoleResponse = () => {
+    throw new Error("no site");
+  };
+
+  async sendSiteCommand(
+    { host }: AgentAddress,
+    _credentials: AgentTlsCredentials,
+    request: WriterRoleRequest,
+  ) {
+    this.asked.push(`${request.do} ${this.parseInstanceName(host)}`);
+    return this.onSite(host, request);
+  }
+
+  /** The accounts last sent to the primary, which applies them immediately. */
+  wantedAccounts: DesiredAccounts | undefined;
+  /** Simulated MySQL errors, by the resource that owns the account or database. */
+  readonly refusedByMysql = new Map<string, string>();
+
+  async accounts(): Promise<AccountsReport> {
+    const state = ({ owner, present }: { owner: string; present: boolean }): DeclaredObjectState => {
+      const why = this.refusedByMysql.get(owner);
+      if (why !== undefined) return { owner, state: "refused", why };
+      return { owner, state: present ? "applied" : "absent" };
+    };
+    const { revision, users = [], databases = [] } = this.wantedAccounts ?? {};
+    const isComplete = revision !== undefined;
+    return { revision, isComplete, users: users.map(state), databases: databases.map(state) };
+  }
+
+  async putAccounts(
+    _address: AgentAddress,
+    _credentials: AgentTlsCredentials,
+    wanted: DesiredAccounts,
+  ): Promise<AccountsReport> {
+    this.wantedAccounts = wanted;
+    return this.accounts();
+  }
+
+  /** The findings of the upgrade check. Undefined simulates an agent that does not support it. */
+  gone: readonly UpgradeFinding[] | undefined = [];
+
+  async checkUpgrade(_address: AgentAddress): Promise<readonly UpgradeFinding[]> {
+    if (!this.gone) throw new AgentTooOldError("the agent of shop-0 is of an older release");
+    return this.gone;
+  }
+
+  /** The passwords that each agent has received, keyed by hash. */
+  readonly passwords = new Map<string, Record<string, string>>();
+  /** Identifies the agent processes. A new value tells the controller that they have lost the passwords. */
+  since = "first";
+
+  async putPasswords(
+    { host }: AgentAddress,
+    _credentials: AgentTlsCredentials,
+    { passwords }: PasswordsRequest,
+  ): Promise<PasswordsResponse> {
+    const all = { ...this.passwords.get(host), ...passwords };
+    this.passwords.set(host, all);
+    return { since: this.since, known: Object.keys(all).length };
+  }
+
+  private parseInstanceName(host: string): string {
+    return host.split(".")[0]?.replace(/-0$/, "") ?? "";
+  }
+}
+
+/**
+ * An in-memory Kubernetes API. Apply replaces top-level fields, patch is a JSON merge patch, and a stale
+ * resourceVersion causes a conflict.
+ */
+export class FakeKube implements KubeClient {
+  readonly objects = new Map<string, KubeObject>();
+  /** The keys of the objects for which apply fails. */
+  readonly refused = new Set<string>();
+  readonly calls: string[] = [];
+  private version = 1;
+
+  /** Looks up an object by a key such as "Service retail/shop". */
+  find<T extends KubeObject>(key: string): T | undefined {
+    return this.objects.get(key) as T | undefined;
+  }
+
+  all(kind: string): KubeObject[] {
+    return [...this.objects.values()].filter((object) => object.kind === kind);
+  }
+
+  put(object: KubeObject): void {
+    this.objects.set(describeObjectRef(toObjectRef(object)), this.withNextResourceVersion(object));
+  }
+
+  async apply<T extends KubeObject>(object: T): Promise<T> {
+    const key = describeObjectRef(toObjectRef(object));
+    this.calls.push(`apply ${key}`);
+    if (this.refused.has(key)) throw new KubeError(422, `apply ${key}`, "refused by the test");
+    const stored = this.withNextResourceVersion({ ...this.objects.get(key), ...object });
+    this.objects.set(key, stored);
+    return stored;
+  }
+
+  async create(object: KubeObject): Promise<KubeObject | false> {
+    const key = describeObjectRef(toObjectRef(object));
+    if (this.objects.has(key)) return false;
+    const stored = this.withNextResourceVersion(object);
+    this.objects.set(key, stored);
+    return stored;
+  }
+
+  async get<T extends KubeObject>(ref: KubeObjectRef): Promise<T | undefined> {
+    return this.find<T>(describeObjectRef(ref));
+  }
+
+  async list<T extends KubeObject>({ kind, namespace, labels = {} }: KubeListQuery): Promise<T[]> {
+    const has = ({ metadata }: KubeObject) =>
+      (namespace === undefined || (metadata.namespace ?? namespace) === namespace) &&
+      Object.entries(labels).every(([key, value]) => metadata.labels?.[key] === value);
+    return this.all(kind).filter(has) as T[];
+  }
+
+  async patch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
+    const key = describeObjectRef(ref);
+    const before = this.objects.get(key);
+    if (!before) throw new KubeError(404, `patch ${key}`, "not found");
+    const sent = (change as Partial<KubeObject>).metadata?.resourceVersion;
+    if (sent !== undefined && sent !== before.metadata.resourceVersion)
+      throw new KubeError(409, `patch ${key}`, "conflict");
+    const after = this.withNextResourceVersion(applyJsonMergePatch(before, change) as KubeObject);
+    const isReleased =
+      after.metadata.deletionTimestamp !== undefined && after.metadata.finalizers?.length === 0;
+    if (isReleased) this.objects.delete(key);
+    else this.objects.set(key, after);
+    return after as T;
+  }
+
+  /** Changes only the pod's spec. The test must simulate the kubelet. */
+  async resize(pod: KubeObjectRef, { name, resources }: ContainerResizeRequest): Promise<void> {
+    const key = describeObjectRef(pod);
+    this.calls.push(`resize ${key}`);
+    if (this.refused.has(`resize ${key}`)) throw new KubeError(422, `resize ${key}`, "refused by the test");
+    const { spec } = this.objects.get(key) as unknown as { readonly spec: V1PodSpec };
+    const containers = spec.containers.map((one) => (one.name === name ? { ...one, resources } : one));
+    await this.patch(pod, { spec: { containers } });
+  }
+
+  async patchStatus(ref: KubeObjectRef, status: object, read?: string): Promise<KubeObject> {
+    const key = describeObjectRef(ref);
+    this.calls.push(`status ${key}`);
+    return this.patch(ref, { ...(read !== undefined && { metadata: { resourceVersion: read } }), status });
+  }
+
+  async delete(ref: KubeObjectRef, uid?: string): Promise<void> {
+    const key = describeObjectRef(ref);
+    const stored = this.objects.get(key);
+    if (!stored || (uid !== undefined && stored.metadata.uid !== uid)) return;
+    this.calls.push(`delete ${key}`);
+    this.objects.delete(key);
+  }
+
+  /** Deletes an object and keeps its dependents. */
+  async release(ref: KubeObjectRef, uid?: string): Promise<void> {
+    const key = describeObjectRef(ref);
+    if (uid !== undefined && this.objects.get(key)?.metadata.uid !== uid) return;
+    this.calls.push(`release ${key}`);
+    this.objects.delete(key);
+  }
+
+  private withNextResourceVersion<T extends KubeObject>(object: T): T {
+    const resourceVersion = String(++this.version);
+    return { ...object, metadata: { ...object.metadata, resourceVersion } };
+  }
+}
+
+/** JSON merge patch (RFC 7386). */
+export function applyJsonMergePatch(target: unknown, change: unknown): unknown {
+  if (typeof change !== "object" || change === null || Array.isArray(change)) return change;
+  const result: Record<string, unknown> = typeof target === "object" && target !== null ? { ...target } : {};
+  for (const [key, value] of Object.entries(change)) {
+    if (value === null) delete result[key];
+    else result[key] = applyJsonMergePatch(result[key], value);
+  }
+  return result;
+}
+
+/**
+ * Compares objects with a golden file. UPDATE_GOLDEN=1 rewrites the file; review the diff, because real
+ * clusters will receive the same change.
+ */
+export function expectToMatchGoldenFile(objects: readonly object[], file: string): void {
+  // The JSON round trip drops undefined fields, as a real request would.
+  const plain = objects.map((object) => JSON.parse(JSON.stringify(object)) as object);
+  const text = plain.map((object) => dump(object, { lineWidth: -1, noRefs: true })).join("---\n");
+  if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, text);
+  expect(text).toBe(readFileSync(file, "utf8"));
+}

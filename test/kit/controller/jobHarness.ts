@@ -1,0 +1,79 @@
+/**
+ * Extends the cluster harness with a simulation of the Kubernetes Job controller and the Jobs' containers.
+ */
+import type { JobProgress } from "../../../api/wire/jobProgress";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import type { Job } from "../../../capabilities/backup/jobs/jobs";
+import type { KubeObject, OwnerReference } from "../../../lib/kube/objects";
+import { ClusterTestHarness } from "./clusterHarness";
+
+export class JobTestHarness extends ClusterTestHarness {
+  jobs(): Job[] {
+    return this.kube.all("Job");
+  }
+
+  /** Gives each Job a UID and a pod, which is running by default. */
+  startJobs(status: object = { phase: "Running" }): void {
+    for (const job of this.jobs()) {
+      const { name, namespace, uid = `uid-${name}` } = job.metadata;
+      this.kube.put({ ...job, metadata: { ...job.metadata, uid } });
+      if (this.findJobPod(name)) continue;
+      const { labels, annotations } = job.spec?.template.metadata ?? {};
+      const own = { ...labels, "batch.kubernetes.io/job-name": name };
+      const owner = { apiVersion: "batch/v1", kind: "Job", name, uid };
+      const metadata = {
+        name: `${name}-x7k2p`,
+        namespace,
+        labels: own,
+        annotations,
+        ownerReferences: [owner],
+      };
+      this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status } as KubeObject);
+    }
+  }
+
+  findJobPod(job: string): KubeObject | undefined {
+    return this.kube.all("Pod").find(({ metadata }) => metadata.name === `${job}-x7k2p`);
+  }
+
+  /** Simulates the Job publishing its progress in a pod annotation. */
+  reportJobProgress(job: string, reportJobProgress: JobProgress): void {
+    const pod = this.findJobPod(job)!;
+    const annotations = {
+      ...pod.metadata.annotations,
+      "porpoise.dev/progress": JSON.stringify(reportJobProgress),
+    };
+    this.kube.put({ ...pod, metadata: { ...pod.metadata, annotations } });
+  }
+
+  /** Terminates the Job's container, with `result` as its termination message if given. */
+  finishJob(job: string, result: object | undefined, exitCode = 0): void {
+    const message = result && JSON.stringify(result);
+    const terminated = { exitCode, ...(message !== undefined && { message }) };
+    const status = {
+      phase: exitCode === 0 ? "Succeeded" : "Failed",
+      containerStatuses: [{ name: "backup", state: { terminated } }],
+    };
+    this.kube.put({ ...this.findJobPod(job)!, status } as KubeObject);
+  }
+
+  /** Deletes the objects whose owners no longer exist. */
+  collectGarbage(): void {
+    const { objects } = this.kube;
+    // FakeKube does not assign UIDs to applied objects.
+    const ownerExists = ({ kind, name, uid }: OwnerReference, namespace = ""): boolean => {
+      const stored = objects.get(`${kind} ${namespace}/${name}`);
+      return stored !== undefined && (stored.metadata.uid ?? uid) === uid;
+    };
+    for (const [key, { metadata }] of objects) {
+      const owners = metadata.ownerReferences ?? [];
+      if (owners.length > 0 && !owners.some((owner) => ownerExists(owner, metadata.namespace)))
+        objects.delete(key);
+    }
+  }
+
+  getJobConfig({ spec }: Job): Readonly<Record<string, unknown>> {
+    const text = spec?.template.metadata?.annotations?.[ANNOTATION.job] ?? "{}";
+    return JSON.parse(text) as Readonly<Record<string, unknown>>;
+  }
+}

@@ -1,0 +1,185 @@
+/**
+ * Produces backup metrics for a cluster of local processes. A real archiver reports to the real controller
+ * code through a simulated Kubernetes API, and the controller's metrics are served over HTTP.
+ */
+import type { Server } from "node:http";
+import { join } from "node:path";
+import type { Registry } from "prom-client";
+import { API_VERSION } from "../../../api/kinds/names";
+import { withKubeRequestMetrics } from "../../../lib/kube/metered";
+import { LoopbackService } from "../applications/service";
+import { ArchiveTestHarness } from "../controller/archiveHarness";
+import { SAMPLE_BACKUP_STORES } from "../controller/backupHarness";
+import { ArchiverProcess } from "../process/archiveJob";
+import { prepareBackupJobConfig, startBackupJobProcess } from "../process/backupJob";
+import { TEST_MYSQL_ACCOUNTS, LOOPBACK_PORTS } from "../process/instance";
+import type { LoopbackCluster } from "../process/cluster";
+import { waitUntil } from "../waits";
+import { createTestControllerMetrics, startTestMetricsServer } from "./controllerMetrics";
+
+const CLUSTER_KEY = "retail/shop";
+const POLL_INTERVAL_MS = 1_000;
+
+export class BackupMetricsHarness {
+  /** How far the controller's clock is ahead of real time. */
+  aheadMs = 0;
+  address = "";
+  private readonly world = new ArchiveTestHarness();
+  private archive: ArchiverProcess | undefined;
+  private server: Server | undefined;
+  private look: NodeJS.Timeout | undefined;
+  private isLooking = false;
+  private backups = 0;
+  private readonly metrics = createTestControllerMetrics({
+    known: () => [this.world.cluster()],
+    backups: () => this.world.book.listLastSuccessTimes(),
+    archives: () => this.world.archives.collectMetrics(new Date(Date.now() + this.aheadMs)),
+  });
+
+  private constructor(
+    private readonly members: LoopbackCluster | undefined,
+    private readonly service: LoopbackService,
+    /** Additional registries to serve at the same address. */
+    private readonly others: readonly Registry[],
+  ) {}
+
+  /** Without `cluster`, only the controller runs. */
+  static async start(
+    cluster?: LoopbackCluster,
+    others: readonly Registry[] = [],
+  ): Promise<BackupMetricsHarness> {
+    const service = await LoopbackService.open(async () => {
+      const endpoint = await cluster?.endpoint();
+      return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
+    });
+    const harness = new BackupMetricsHarness(cluster, service, others);
+    const { world, metrics } = harness;
+    world.ports = { ...world.ports, kube: withKubeRequestMetrics(world.kube, metrics.api), meter: metrics };
+    world.nowMs = Date.now();
+    await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+    await world.run();
+    world.startPod();
+    harness.recordSuccessfulBackup(new Date());
+    harness.look = setInterval(() => void harness.run(), POLL_INTERVAL_MS);
+    await harness.startMetricsServer();
+    return harness;
+  }
+
+  /** Reconciles once, using the archiver's latest state. */
+  private async run(): Promise<void> {
+    if (this.isLooking) return;
+    this.isLooking = true;
+    try {
+      const { world, archive, metrics } = this;
+      world.nowMs = Date.now() + this.aheadMs;
+      const state = archive?.states.at(-1);
+      if (state) world.reportArchiveState(state);
+      const from = performance.now();
+      await world.run();
+      metrics.runs.inc({ result: "ok" });
+      metrics.runSeconds.observe((performance.now() - from) / 1_000);
+      metrics.lastSweep.set(Date.now() / 1_000);
+      metrics.clusters.reset();
+      metrics.clusters.inc({ phase: world.cluster().status?.phase ?? "Creating" });
+    } finally {
+      this.isLooking = false;
+    }
+  }
+
+  private get cluster(): LoopbackCluster {
+    if (!this.members) throw new Error("there are no members to back up");
+    return this.members;
+  }
+
+  async backUpAndStartArchive(): Promise<void> {
+    await this.backUp();
+    this.startArchive();
+  }
+
+  startArchive(): void {
+    const { cluster, service } = this;
+    this.archive = ArchiverProcess.start({
+      directory: join(cluster.directory, "archive"),
+      home: cluster.directory,
+      port: service.port,
+      clusterId: cluster.intent.clusterId,
+      password: TEST_MYSQL_ACCOUNTS.system.password,
+      tls: join(cluster.directory, "agent-tls"),
+    });
+  }
+
+  async stopArchive(): Promise<void> {
+    await this.archive?.kill();
+  }
+
+  /** Takes a real backup of a replica into the archiver's store. */
+  async backUp(): Promise<void> {
+    const { cluster } = this;
+    const primary = await cluster.waitForPrimary({ limitMs: 240_000 });
+    const source = cluster.instances.find((each) => each !== primary) ?? primary;
+    const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+    const uid = String(11_111_111 * ++this.backups);
+    const { code } = await startBackupJobProcess(
+      cluster.directory,
+      "backup",
+      prepareBackupJobConfig(cluster, source, { store, uid }),
+    ).ended;
+    if (code !== 0) throw new Error(`the backup exited with code ${code}`);
+  }
+
+  /** Simulates the watch event for the latest successful MySQLBackup. */
+  recordSuccessfulBackup(ended: Date): void {
+    const { book } = this.world;
+    const endTime = ended.toISOString();
+    book.replaceAll([
+      {
+        apiVersion: API_VERSION,
+        kind: "MySQLBackup",
+        spec: { cluster: "shop" },
+        metadata: { name: "nightly", namespace: "retail" },
+        status: { phase: "Succeeded", endTime },
+      },
+    ]);
+  }
+
+  /** Simulates a schedule that has never produced a successful backup. */
+  simulateMissingBackup(): void {
+    const { book } = this.world;
+    book.replaceAll([]);
+    book.setExpectations([{ cluster: CLUSTER_KEY, namespace: "retail", sinceMs: Date.now() }]);
+  }
+
+  /** A restarted server reuses its previous address. */
+  async startMetricsServer(): Promise<void> {
+    const port = Number(this.address.split(":")[1] ?? 0);
+    const { address, server } = await startTestMetricsServer([this.metrics.registry, ...this.others], {
+      port,
+    });
+    [this.address, this.server] = [address, server];
+  }
+
+  /**
+   * Sends one admission request per second to the metrics server. `instrument` attaches the request counter.
+   */
+  startAdmissionRequests(instrument: (server: Server) => void): NodeJS.Timeout {
+    if (this.server) instrument(this.server);
+    const url = `http://${this.address}/validate/porpoise`;
+    return setInterval(
+      () => void fetch(url, { method: "POST", body: "{}" }).catch(() => undefined),
+      POLL_INTERVAL_MS,
+    );
+  }
+
+  stopMetricsServer(): void {
+    this.server?.close();
+    this.server?.closeAllConnections();
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.look);
+    await waitUntil("the last reconcile to finish", () => !this.isLooking);
+    this.stopMetricsServer();
+    await this.archive?.kill();
+    this.service.close();
+  }
+}

@@ -1,0 +1,239 @@
+/** Runs CLI commands in process, with a fake terminal and an in-memory Kubernetes API. */
+import { buildKubeApiPath } from "../../../lib/kube/client";
+import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
+import {
+  KubeError,
+  type KubeListPage,
+  type KubeListQuery,
+  type KubeWatchListener,
+} from "../../../lib/kube/port";
+import type { TextLineListener } from "../../../lib/kube/stream";
+import type { GlobalFlagValues } from "../../../cli/plugin/framework/flags";
+import type {
+  CapturedProcessOutput,
+  CliKubeClient,
+  CliCommand,
+  CliHost,
+} from "../../../cli/plugin/framework/command";
+import type { CliOutputStream } from "../../../cli/plugin/framework/output";
+import { KUBECTL_PLUGIN_PROGRAM, type CliProgram } from "../../../cli/plugin/framework/program";
+import { runCommandLine } from "../../../cli/plugin/framework/run";
+import { PLUGIN_COMMANDS } from "../../../cli/plugin/commands";
+import { FakeKube } from "../controller/fakes";
+
+/** Returns a name such as "pods", "porpoise.dev/mysqlclusters" or "pods/log". */
+export function formatRbacResource(
+  { apiVersion, kind }: Pick<KubeObjectRef, "apiVersion" | "kind">,
+  subresource = "",
+): string {
+  const plural = buildKubeApiPath({ apiVersion, kind }).split("/").at(-1) ?? "";
+  const group = apiVersion.includes("/") ? `${apiVersion.split("/")[0]}/` : "";
+  return `${group}${plural}${subresource}`;
+}
+
+/** Responds with 403, as Kubernetes would, to any request that `mayDo` does not allow. */
+export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
+  override readonly objects: Map<string, KubeObject>;
+  mayDo: (verb: string, resource: string) => boolean = () => true;
+  /** Log lines by pod and container, such as "shop-0-0/mysql". */
+  readonly logs = new Map<string, readonly string[]>();
+  /** Responses for raw paths such as /version. */
+  readonly pages = new Map<string, unknown>();
+  /** The admission warnings to return for subsequent writes. */
+  warnings: readonly string[] = [];
+  /** If set, admission rejects dry-run patches with this message. */
+  refusal: string | undefined;
+  warned: (text: string) => void = () => undefined;
+  /** The requests received, in order, such as "list pods". */
+  readonly asked: string[] = [];
+
+  /** Pass `kube` to share its objects, for example with a controller under test. */
+  constructor(kube?: FakeKube) {
+    super();
+    this.objects = kube?.objects ?? new Map();
+  }
+
+  private authorise(verb: string, ref: Pick<KubeObjectRef, "apiVersion" | "kind">, subresource = ""): void {
+    const resource = formatRbacResource(ref, subresource);
+    this.asked.push(`${verb} ${resource}`);
+    if (this.mayDo(verb, resource)) return;
+    const [name, group = ""] = resource.split("/").reverse();
+    const message = `${name}.${group} is forbidden: User "ann" cannot ${verb} resource "${name}" in API group "${group}"`;
+    throw new KubeError(403, `${verb} ${ref.kind}`, message);
+  }
+
+  override async get<T extends KubeObject>(ref: KubeObjectRef): Promise<T | undefined> {
+    this.authorise("get", ref);
+    return super.get(ref);
+  }
+
+  override async list<T extends KubeObject>(query: KubeListQuery): Promise<T[]> {
+    this.authorise("list", query);
+    return super.list(query);
+  }
+
+  override async create(object: KubeObject): Promise<KubeObject | false> {
+    this.authorise("create", object);
+    for (const warning of this.warnings) this.warned(warning);
+    return super.create(object);
+  }
+
+  override async apply<T extends KubeObject>(object: T): Promise<T> {
+    this.authorise("patch", object);
+    for (const warning of this.warnings) this.warned(warning);
+    return super.apply(object);
+  }
+
+  override async patch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
+    this.authorise("patch", ref);
+    return super.patch(ref, change);
+  }
+
+  override async delete(ref: KubeObjectRef, uid?: string): Promise<void> {
+    this.authorise("delete", ref);
+    return super.delete(ref, uid);
+  }
+
+  async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
+    this.authorise("create", object);
+    for (const warning of this.warnings) this.warned(warning);
+    return object;
+  }
+
+  async dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
+    this.authorise("patch", ref);
+    if (this.refusal) throw new KubeError(400, "patch", this.refusal);
+    for (const warning of this.warnings) this.warned(warning);
+    return { ...(await super.get<T>(ref)), ...change } as T;
+  }
+
+  async dryRunDelete(ref: KubeObjectRef): Promise<void> {
+    this.authorise("delete", ref);
+  }
+
+  async page(query: KubeListQuery): Promise<KubeListPage> {
+    return { items: await this.list(query), resourceVersion: "1" };
+  }
+
+  async watch(query: KubeListQuery, _from: string, listener: KubeWatchListener): Promise<void> {
+    this.authorise("watch", query);
+    listener.open();
+  }
+
+  async log(
+    pod: KubeObjectRef,
+    query: Readonly<Record<string, string>>,
+    listener: TextLineListener,
+  ): Promise<void> {
+    this.authorise("get", pod, "/log");
+    const lines = this.logs.get(`${pod.name}/${query["container"]}`);
+    if (!lines) throw new KubeError(400, `read the log of ${pod.name}`, "the container has no log");
+    for (const line of lines) listener.line(line);
+  }
+
+  async read(path: string): Promise<unknown> {
+    if (!this.pages.has(path)) throw new KubeError(404, `read ${path}`, "404 page not found");
+    return this.pages.get(path);
+  }
+
+  async text(path: string): Promise<string> {
+    return String(await this.read(path));
+  }
+}
+
+class CapturedOutput implements CliOutputStream {
+  text = "";
+  constructor(
+    public isTerminal = false,
+    public columns: number | undefined = undefined,
+  ) {}
+  write(text: string): void {
+    this.text += text;
+  }
+}
+
+/** Runs commands and returns their output and exit code. */
+export class CliTestHarness {
+  readonly api: FakeCliKubeApi;
+  readonly environment: Record<string, string> = {};
+  /** The external commands that were run, such as `kubectl exec`. */
+  readonly programs: (readonly string[])[] = [];
+  /** Supplies the result of an external command whose output the CLI captures. */
+  written: (program: readonly string[], input: string) => CapturedProcessOutput = () => ({
+    code: 0,
+    out: "",
+    err: "",
+  });
+  readonly files = new Map<string, Buffer>();
+  /** The user's replies to prompts, in order. */
+  answers: string[] = [];
+  /** Each question, preceded by everything that was printed before it. */
+  readonly prompts: string[] = [];
+  /** The global flags of the most recent connection. */
+  common: GlobalFlagValues | undefined;
+  nowMs = Date.parse("2026-11-21T12:00:00Z");
+  isAtTerminal = false;
+  /** Called whenever the command sleeps, so that a test can change the cluster in the meantime. */
+  meanwhile: () => void | Promise<void> = () => undefined;
+  private interrupt = new AbortController();
+
+  constructor(
+    private readonly program: CliProgram = KUBECTL_PLUGIN_PROGRAM,
+    private readonly verbs: readonly CliCommand[] = PLUGIN_COMMANDS,
+    kube?: FakeKube,
+  ) {
+    this.api = new FakeCliKubeApi(kube);
+  }
+
+  /** Simulates Ctrl-C. */
+  stop(): void {
+    this.interrupt.abort();
+  }
+
+  async runCommand(...line: readonly string[]): Promise<{ out: string; err: string; code: number }> {
+    this.interrupt = new AbortController();
+    const [out, err] = [
+      new CapturedOutput(this.isAtTerminal, 120),
+      new CapturedOutput(this.isAtTerminal, 120),
+    ];
+    const world: CliHost = {
+      environment: this.environment,
+      out,
+      err,
+      inputIsTerminal: this.isAtTerminal,
+      nowMs: () => this.nowMs,
+      signal: this.interrupt.signal,
+      pause: async (ms) => {
+        this.nowMs += ms;
+        await this.meanwhile();
+      },
+      prompt: async (question) => {
+        this.prompts.push(out.text + err.text + question);
+        return this.answers.shift();
+      },
+      run: async (...program) => {
+        this.programs.push(program.flat());
+        return 0;
+      },
+      capture: async (program, args, input) => {
+        this.programs.push([program, ...args]);
+        return this.written([program, ...args], input);
+      },
+      save: async (path, content) => {
+        if (this.files.has(path)) return false;
+        this.files.set(path, content);
+        return true;
+      },
+      connect: async (common, warned) => {
+        this.common = common;
+        this.api.warned = warned;
+        const { namespace = "retail", context = "test" } = common;
+        return { api: this.api, namespace, context, contexts: ["test", "live"] };
+      },
+      program: this.program,
+      verbs: this.verbs,
+    };
+    const code = await runCommandLine(line, world);
+    return { out: out.text, err: err.text, code };
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * Runs the controller for MySQLUsers and MySQLDatabases against a loopback cluster. Only Kubernetes is
+ * simulated: the objects are kept in memory, and a timer replaces the watches.
+ */
+import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
+import type { MySQLDatabaseSpec } from "../../../api/kinds/mysqldatabase";
+import type { MySQLUserSpec } from "../../../api/kinds/mysqluser";
+import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
+import { buildApplicationHosts } from "../../../capabilities/core/cluster/applicationHost";
+import { getLeadershipKey } from "../../../capabilities/core/cluster/members/leadership";
+import type { AccountResource } from "../../../capabilities/accounts/users/resources";
+import { AccountController } from "../../../capabilities/accounts/users/accountController";
+import type { ControllerLogger } from "../../../lib/kube/log";
+import type { Secret } from "../../../lib/kube/objects";
+import { FakeKube, buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../controller/fakes";
+import { waitFor } from "../waits";
+import type { LoopbackCluster } from "./cluster";
+import { createLoopbackAgentClient } from "./controllerAgents";
+import { LOOPBACK_PORTS } from "./instance";
+
+const NAMESPACE = "retail";
+const WATCH_MS = 100;
+const READY_TIMEOUT_MS = 240_000;
+/** The loopback agent client ignores these and uses the cluster's certificate. */
+const NO_CREDENTIALS = { certificate: "", key: "", authority: "" };
+
+export class LoopbackAccountsController {
+  readonly kube = new FakeKube();
+  /** The controller's log lines. */
+  readonly logged: string[] = [];
+  /** How far the controller's clock is ahead of real time. */
+  aheadMs = 0;
+  private readonly controller: AccountController;
+  private readonly timers: readonly NodeJS.Timeout[];
+  private uids = 0;
+
+  constructor(
+    private readonly cluster: LoopbackCluster,
+    spec: MySQLClusterSpec = {},
+  ) {
+    this.changeCluster(spec);
+    const { certificate, key } = cluster.authority;
+    this.putSecret(resourceNames.caSecret("shop"), { "tls.crt": certificate, "tls.key": key });
+    this.controller = new AccountController({
+      kube: this.kube,
+      agents: createLoopbackAgentClient(cluster),
+      settings: SAMPLE_CONTROLLER_SETTINGS,
+      log: createRecordingLog(this.logged),
+      rules: { user: () => [], database: () => [] },
+      now: () => this.now(),
+      readCluster: (namespace, name) =>
+        this.kube.get<MySQLCluster & AccountResource>({
+          apiVersion: "porpoise.dev/v1",
+          kind: "MySQLCluster",
+          namespace,
+          name,
+        }),
+    });
+    const watch = (): void => {
+      for (const kind of ["MySQLUser", "MySQLDatabase", "Secret"])
+        this.kube.all(kind).forEach((one) => this.controller.note(one));
+    };
+    const follow = (): void => void this.findLeader().catch(() => undefined);
+    const sweep = (): void => void this.controller.sweep();
+    this.timers = [
+      setInterval(watch, WATCH_MS),
+      setInterval(follow, 5 * WATCH_MS),
+      setInterval(sweep, 100 * WATCH_MS),
+    ];
+  }
+
+  now(): Date {
+    return new Date(Date.now() + this.aheadMs);
+  }
+
+  /** Tells the controller which member is the primary, as the cluster's reconcile would. */
+  private async findLeader(): Promise<void> {
+    const all = await Promise.all(this.cluster.instances.map((each) => each.status().catch(() => undefined)));
+    const primary = all.find((status) => status?.role === "primary" && status.ready);
+    const { front: host } = buildApplicationHosts("shop", NAMESPACE, { clusterDomain: "cluster.local" });
+    const place = { authority: this.cluster.authority.certificate, host, port: LOOPBACK_PORTS.mysql };
+    if (!primary) return this.controller.places.update(`${NAMESPACE}/shop`, place);
+    const { name } = primary;
+    const address = { ip: "", host: buildInstanceHostname("shop", name, NAMESPACE) };
+    const { clusterId } = this.cluster.intent;
+    const leader = {
+      name,
+      leadership: getLeadershipKey(primary),
+      address,
+      credentials: NO_CREDENTIALS,
+      clusterId,
+    };
+    this.controller.places.update(`${NAMESPACE}/shop`, { ...place, leader });
+  }
+
+  changeCluster(spec: MySQLClusterSpec): void {
+    this.kube.put(buildSampleCluster(spec, { annotations: { [ANNOTATION.initialised]: "true" } }));
+  }
+
+  applyUser(name: string, spec: Omit<MySQLUserSpec, "cluster"> = {}): void {
+    this.apply("MySQLUser", name, spec);
+  }
+
+  applyDatabase(name: string, spec: Omit<MySQLDatabaseSpec, "cluster"> = {}): void {
+    this.apply("MySQLDatabase", name, spec);
+  }
+
+  /** Simulates `kubectl apply`. */
+  private apply(kind: AccountResource["kind"], name: string, spec: object): void {
+    const stored = this.find(kind, name);
+    const { generation = 0, uid = `u${(this.uids += 1)}` } = stored?.metadata ?? {};
+    const metadata = {
+      name,
+      namespace: NAMESPACE,
+      finalizers: [CLEANUP_FINALIZER],
+      ...stored?.metadata,
+      uid,
+      generation: generation + 1,
+    };
+    const object = { ...stored, apiVersion: "porpoise.dev/v1", kind, metadata };
+    this.kube.put({ ...object, spec: { cluster: "shop", ...spec } } as AccountResource);
+  }
+
+  /** Simulates `kubectl delete`. */
+  delete(kind: AccountResource["kind"], name: string): void {
+    const stored = this.find(kind, name);
+    const deletionTimestamp = this.now().toISOString();
+    if (stored) this.kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp } });
+  }
+
+  find(kind: AccountResource["kind"], name: string): AccountResource | undefined {
+    return this.kube.find<AccountResource>(`${kind} ${NAMESPACE}/${name}`);
+  }
+
+  /** Waits until the resource is Ready at its current generation. */
+  async waitUntilReady(kind: AccountResource["kind"], name: string): Promise<AccountResource> {
+    return waitFor(`${kind} ${name}`, { deadlineMs: READY_TIMEOUT_MS }, () => {
+      const found = this.find(kind, name);
+      const { phase, observedGeneration, conditions = [] } = found?.status ?? {};
+      return found && phase === "Ready" && observedGeneration === found.metadata.generation
+        ? { value: found }
+        : (conditions.find(({ type }) => type === "Ready")?.message ?? "not reconciled yet");
+    });
+  }
+
+  /** Returns a Secret's decoded values, or undefined if it does not exist. */
+  readSecret(name: string): Readonly<Record<string, string>> | undefined {
+    const data = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`)?.data;
+    const decode = ([key, value]: [string, string]) => [key, Buffer.from(value, "base64").toString()];
+    return data && (Object.fromEntries(Object.entries(data).map(decode)) as Record<string, string>);
+  }
+
+  /** Simulates `kubectl edit secret`. */
+  editSecret(name: string, values: Readonly<Record<string, string>>): void {
+    const stored = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`);
+    if (stored) this.kube.put({ ...stored, data: { ...stored.data, ...encodeSecretData(values) } } as Secret);
+  }
+
+  /** `user` adds the label that allows that MySQLUser to use the Secret. */
+  putSecret(name: string, values: Readonly<Record<string, string>>, user?: string): void {
+    const labels = user === undefined ? {} : { [LABEL.user]: user };
+    const metadata = { name, namespace: NAMESPACE, labels };
+    this.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: encodeSecretData(values) } as Secret);
+  }
+
+  async close(): Promise<void> {
+    this.timers.forEach(clearInterval);
+    await this.controller.stop();
+  }
+}
+
+function createRecordingLog(lines: string[]): ControllerLogger {
+  const note = (...what: unknown[]): void => void lines.push(JSON.stringify(what));
+  return { info: note, warn: note, error: note };
+}
+
+const encodeSecretData = (values: Readonly<Record<string, string>>): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString("base64")]),
+  );

@@ -1,0 +1,114 @@
+/** Runs the binary log archiver (`backup.js archive`) as a process, and reads its state and stored files. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  ARCHIVE_FOLDER,
+  ARCHIVE_CHECKPOINT_FILE,
+  type ArchiverConfig,
+  type ArchiveSegment,
+  type ArchiveCheckpoint,
+} from "../../../api/wire/archive";
+import type { ArchiveState } from "../../../api/wire/archiveState";
+import { waitUntil } from "../waits";
+import { startBackupJobProcess, type BackupJobProcess } from "./backupJob";
+
+export interface ArchiverProcessOptions extends Partial<ArchiverConfig> {
+  /** The archiver's working directory. */
+  readonly directory: string;
+  /** The parent of the `store` directory. */
+  readonly home: string;
+  readonly clusterId: string;
+  readonly port: number;
+  readonly password: string;
+  readonly tls: string;
+}
+
+/** A running archiver. The caller must stop it. */
+export class ArchiverProcess {
+  private constructor(
+    private readonly job: BackupJobProcess,
+    private readonly log: string,
+  ) {}
+
+  static start({
+    directory,
+    home,
+    clusterId,
+    port,
+    password,
+    tls,
+    ...more
+  }: ArchiverProcessOptions): ArchiverProcess {
+    const [account, scratch] = [join(directory, "account"), join(directory, "scratch")];
+    for (const each of [account, scratch]) mkdirSync(each, { recursive: true });
+    writeFileSync(join(account, "repl-username"), "porpoise_repl");
+    writeFileSync(join(account, "repl-password"), password);
+    const store = join(home, "store");
+    const config: ArchiverConfig = {
+      store: { kind: "directory", path: store },
+      clusterId,
+      account,
+      tls,
+      scratch,
+      source: { host: "127.0.0.1", port },
+      intervalMs: 500,
+      keepMs: 7 * 86_400_000,
+      ...more,
+    };
+    return new ArchiverProcess(
+      startBackupJobProcess(directory, "archive", config),
+      join(store, clusterId, ARCHIVE_FOLDER),
+    );
+  }
+
+  get states(): readonly ArchiveState[] {
+    return this.job.lines().filter((line): line is ArchiveState => "at" in (line as object));
+  }
+
+  /** Waits until the latest reported state satisfies the predicate, and returns that state. */
+  async waitForState(
+    what: string,
+    predicate: (state: ArchiveState) => boolean,
+    limitMs = 120_000,
+  ): Promise<ArchiveState> {
+    const last = (): ArchiveState | undefined => this.states.at(-1);
+    try {
+      await waitUntil(
+        `archiver state: ${what}`,
+        () => last() !== undefined && predicate(last() as ArchiveState),
+        limitMs,
+      );
+    } catch (error) {
+      throw new Error(`${String(error)}; last state: ${JSON.stringify(last())}`, { cause: error });
+    }
+    return last() as ArchiveState;
+  }
+
+  async kill(): Promise<void> {
+    this.job.child.kill("SIGKILL");
+    await this.job.ended;
+  }
+
+  /** Stops the archiver gracefully, so that it uploads a final segment, and returns its exit code. */
+  async stop(): Promise<number | null> {
+    this.job.child.kill("SIGTERM");
+    return (await this.job.ended).code;
+  }
+
+  get reached(): ArchiveCheckpoint | undefined {
+    const file = join(this.log, ARCHIVE_CHECKPOINT_FILE);
+    return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ArchiveCheckpoint) : undefined;
+  }
+
+  /** The archived segments, in order. */
+  get pieces(): readonly ArchiveSegment[] {
+    return readdirSync(this.log)
+      .filter((name) => /^\d+\.json$/.test(name))
+      .sort()
+      .map((name) => JSON.parse(readFileSync(join(this.log, name), "utf8")) as ArchiveSegment);
+  }
+
+  get folder(): string {
+    return this.log;
+  }
+}

@@ -1,0 +1,27 @@
+/**
+ * The first part of `make sweep`: with every option that admission accepts set far from its default, a member
+ * must start, become primary and accept a write. The command in a test's title reproduces it and finds the
+ * responsible option. SEED= changes the grouping, which is otherwise fixed so that a new failure points to a
+ * code change.
+ */
+import { expect, test } from "vitest";
+import { runOptionTrial } from "../../sweep/trial";
+import { groupOptionSettings, isChangeableAfterCreation } from "../../sweep/values";
+
+const SEED = Number(process.env["SEED"] || 20_808);
+const SIZE = 250;
+const groups = groupOptionSettings(SEED, { size: SIZE, isWanted: isChangeableAfterCreation }).map(
+  (settings, at) => ({
+    settings,
+    at,
+  }),
+);
+
+test.each(groups)(
+  `mysqld works with non-default option group $at (make sweep SEED=${SEED} GROUP=${SIZE} WAY=start)`,
+  async ({ settings }) => {
+    expect(settings.length).toBeGreaterThan(SIZE / 2);
+    const { stopped, unusable } = await runOptionTrial("start", settings);
+    expect({ stopped, unusable }).toEqual({ stopped: undefined, unusable: undefined });
+  },
+);

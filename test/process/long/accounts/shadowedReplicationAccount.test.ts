@@ -1,0 +1,67 @@
+/**
+ * An account with the replication user's name and a more specific host shadows the real one. It must not lock
+ * replicas out for long.
+ */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { waitUntil } from "../../../kit/waits";
+import { startFirstTerm, type LabFollowAction } from "../../firstTerm";
+import { LAB_CLUSTER_ID, MysqldLab, LONG_FENCE_TIMEOUTS, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+
+let lab: MysqldLab;
+let leader: LabMember;
+let follower: LabMember;
+let toFollow: LabFollowAction;
+
+beforeAll(async () => {
+  lab = await MysqldLab.open();
+  const limits = { filesMs: 200, ...LONG_FENCE_TIMEOUTS };
+  leader = await (await lab.member(1, { limits })).fromTemplate();
+  follower = await (await lab.member(2, { limits })).fromTemplate();
+  toFollow = await startFirstTerm(leader, [follower]);
+}, 300_000);
+afterAll(() => lab.close());
+
+const CREATE_SHADOWING_ACCOUNT = "CREATE USER 'porpoise_repl'@'127.%' IDENTIFIED BY 'x'";
+const listShadowingAccounts = (member: LabMember) =>
+  member.sql("SELECT host FROM mysql.user WHERE user = 'porpoise_repl' AND host <> '%'");
+
+/** Creates the account without binary logging, because no replica could acknowledge it. */
+async function createUnlogged(): Promise<void> {
+  const connection = await leader.connect(LAB_SECRETS.system, true);
+  for (const statement of ["SET SESSION sql_log_bin = 0", CREATE_SHADOWING_ACCOUNT])
+    await connection.query(statement);
+  connection.destroy();
+}
+
+test("the primary drops an account that shadows the replication account on all members", async () => {
+  await leader.sql(CREATE_SHADOWING_ACCOUNT);
+  await waitUntil(
+    "the shadowing account to be dropped",
+    async () => (await listShadowingAccounts(follower)).length === 0,
+  );
+  expect(await listShadowingAccounts(leader)).toEqual([]);
+});
+
+test("the primary drops a shadowing account even while no replica can connect", async () => {
+  await follower.run(1, { verb: "stopReceiver" });
+  await createUnlogged();
+  await waitUntil(
+    "the replica to connect",
+    async () => (await follower.tryRun(1, toFollow)).type === "followed",
+  );
+  await leader.sql("CREATE DATABASE acknowledged");
+});
+
+test("a new primary drops a shadowing account before it needs acknowledgements", async () => {
+  await leader.run(2, { verb: "fence" });
+  await leader.sql("SET GLOBAL super_read_only = OFF");
+  await createUnlogged();
+  await leader.run(2, { verb: "drain" });
+  await leader.run(2, { verb: "arm", k: 1 });
+  expect(await listShadowingAccounts(leader)).toEqual([]);
+  const [row] = await leader.sql("SELECT @@gtid_executed electedSet");
+  const electedSet = String(row?.["electedSet"]).replaceAll("\n", "");
+  expect(await follower.run(2, { ...toFollow, electedSet })).toEqual({ type: "followed", term: 2 });
+  await leader.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(2, { verb: "open" });
+});

@@ -1,0 +1,121 @@
+/**
+ * When the system accounts' Secret changes, members see it at different times, and stopped members miss it.
+ * Throughout, every agent must reach its mysqld and the other members.
+ */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { AccountSecrets } from "../../../../agent/mysqld/options";
+import { getReplicationAccount } from "../../../../agent/mysqld/sql";
+import type { RaftEvent, MysqldAction } from "../../../../agent/raft/types";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { waitUntil } from "../../../kit/waits";
+import { startFirstTerm } from "../../firstTerm";
+
+let lab: MysqldLab;
+let leader: LabMember;
+let follower: LabMember;
+let lateMember: LabMember;
+let toFollow: MysqldAction;
+
+const buildSecrets = (password: string): AccountSecrets => ({
+  ...LAB_SECRETS,
+  system: { ...LAB_SECRETS.system, password },
+  replication: { username: "porpoise_repl", password: `${password} of the replicas` },
+});
+/** A test account that keeps working while the system passwords change. */
+const WATCHER = { username: "watcher", password: "w" };
+
+beforeAll(async () => {
+  lab = await MysqldLab.open();
+  const limits = { filesMs: 200 };
+  leader = await (await lab.member(1, { limits })).fromTemplate();
+  follower = await (await lab.member(2, { limits })).fromTemplate();
+  toFollow = await startFirstTerm(leader, [follower]);
+  await leader.sql("CREATE USER watcher@localhost IDENTIFIED BY 'w'");
+  await leader.sql("GRANT ALL ON *.* TO watcher@localhost");
+  await waitUntil("the replica", async () => (await sql(follower, "SELECT 1")).length === 1);
+}, 300_000);
+afterAll(() => lab.close());
+
+async function sql(member: LabMember, statement: string): Promise<Record<string, unknown>[]> {
+  const connection = await member.connect(WATCHER, true);
+  const [rows] = await connection.query(statement).finally(() => connection.destroy());
+  return Array.isArray(rows) ? (rows as Record<string, unknown>[]) : [];
+}
+
+/** Checks the system account through the socket and the replication account over the network. */
+async function acceptsPasswords(member: LabMember, secrets: AccountSecrets): Promise<boolean> {
+  for (const [account, viaSocket] of [
+    [secrets.system, true],
+    [getReplicationAccount(secrets), false],
+  ] as const) {
+    const connection = await member.connect(account, viaSocket).catch(() => undefined);
+    if (connection === undefined) return false;
+    connection.destroy();
+  }
+  return true;
+}
+
+/** Kills the matching sessions, which forces their owners to log in again. */
+async function killSessions(member: LabMember, condition: string): Promise<void> {
+  const rows = await sql(member, `SELECT id FROM information_schema.processlist WHERE ${condition}`);
+  for (const { id } of rows) await sql(member, `KILL ${String(id)}`).catch(() => undefined);
+}
+
+test("a replica that sees the new system password before the primary still reaches both servers", async () => {
+  follower.setSecrets(buildSecrets("second"));
+  await killSessions(follower, "user = 'porpoise'");
+  expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
+  expect(await acceptsPasswords(leader, buildSecrets("second"))).toBe(false);
+});
+
+test("all members accept the new and previous system passwords once the primary sees the Secret", async () => {
+  leader.setSecrets(buildSecrets("second"));
+  await waitUntil("the leader", () => acceptsPasswords(leader, buildSecrets("second")));
+  await waitUntil("the replica", () => acceptsPasswords(follower, buildSecrets("second")));
+  expect([
+    await acceptsPasswords(leader, LAB_SECRETS),
+    await acceptsPasswords(follower, LAB_SECRETS),
+  ]).toEqual([true, true]);
+});
+
+test("a receiver with an outdated password is reported as lost and reconnects", async () => {
+  const from = follower.events.length;
+  for (const member of [leader, follower]) member.setSecrets(buildSecrets("third"));
+  await waitUntil("the leader", () => acceptsPasswords(leader, buildSecrets("third")));
+  expect(await acceptsPasswords(leader, LAB_SECRETS)).toBe(false);
+  await killSessions(leader, "user = 'porpoise_repl'");
+  const isLoss = (event: RaftEvent): event is Extract<RaftEvent, { type: "receiverLost" }> =>
+    event.type === "receiverLost";
+  await follower.event("the loss", isLoss, { from });
+  expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
+});
+
+test("a member that missed the password changes starts fenced with the current Secret and no errant transaction", async () => {
+  lateMember = await (await lab.member(3)).fromTemplate();
+  await lateMember.setSecrets(buildSecrets("third")).run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  expect([
+    await acceptsPasswords(lateMember, buildSecrets("third")),
+    await acceptsPasswords(lateMember, LAB_SECRETS),
+  ]).toEqual([true, true]);
+  const row = (
+    await lateMember.sql("SELECT @@gtid_executed gtids, @@super_read_only closed, @@offline_mode offline")
+  )[0];
+  expect(row).toEqual({ gtids: "", closed: 1, offline: 1 });
+  expect(await lateMember.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
+});
+
+test("a replica that knows only the new password can connect even while commits wait for it", async () => {
+  for (const member of [follower, lateMember]) await member.run(1, { verb: "stopReceiver" });
+  await follower.mysql.stop({ clean: false, limitMs: 0 });
+  await follower.setSecrets(buildSecrets("fourth")).attach(); // The new agent has never seen the third password.
+  await follower.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  expect(await follower.tryRun(1, toFollow)).toMatchObject({ type: "failed" });
+  leader.setSecrets(buildSecrets("fourth"));
+  await waitUntil(
+    "the replica to connect",
+    async () => (await follower.tryRun(1, toFollow)).type === "followed",
+    MYSQLD_BOOT_TIMEOUT_MS,
+  );
+  await waitUntil("the leader's accounts", () => acceptsPasswords(leader, buildSecrets("fourth")));
+  expect(await acceptsPasswords(leader, buildSecrets("third"))).toBe(true); // Some pods may still have the previous Secret.
+});

@@ -1,0 +1,218 @@
+/**
+ * Tests swapping databases with all their objects. The swap must complete wherever its connection is killed,
+ * and must wait for sessions that use the tables.
+ */
+import type { Connection } from "mysql2/promise";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../../../api/wire/stagingDatabases";
+import { dropSetAsideDatabases, swapDatabases } from "../../../../workloads/backup/databases/swap";
+import type { SqlQueryFunction } from "../../../../workloads/backup/databases/primary";
+import {
+  createDatabaseRestoreRecord,
+  type DatabaseRestoreRecord,
+} from "../../../../workloads/backup/databases/record";
+import { renameDatabasesForStaging } from "../../../../workloads/backup/databases/renameForStaging";
+import type { SqlResultRow } from "../../../../workloads/backup/physical/mysqld";
+import { readDatabaseContents, type DatabaseContents } from "../../../dumps/contents";
+import { buildMysqlServerCommands, DumpSourceServer } from "../../../dumps/servers";
+import { SHOP_FIXTURE_STATEMENTS } from "../../../dumps/shop";
+
+const ID = "aaaaaaaa";
+const NAMES = ["shop", "stock"];
+
+let server: DumpSourceServer;
+let record: DatabaseRestoreRecord;
+/** The contents of the restored databases and of the databases that they replace. */
+let restored: readonly DatabaseContents[] = [];
+let former: readonly DatabaseContents[] = [];
+
+const createExecutor =
+  (connection: Connection): SqlQueryFunction =>
+  async (statement) => {
+    const [rows] = await connection.query(statement);
+    return Array.isArray(rows) ? (rows as SqlResultRow[]) : [];
+  };
+
+/** Uses a separate session, as each Job does. */
+async function inSession<T>(
+  work: (execute: SqlQueryFunction, connection: Connection) => Promise<T>,
+): Promise<T> {
+  const connection = await server.connect();
+  return work(createExecutor(connection), connection).finally(() => connection.destroy());
+}
+
+const run = (...statements: readonly string[]): Promise<void> =>
+  inSession(async (execute) => {
+    for (const statement of statements) await execute(statement);
+  });
+
+const readContents = (): Promise<DatabaseContents[]> =>
+  Promise.all(
+    NAMES.map((name) =>
+      inSession(async (execute, connection) => {
+        await execute(`USE ${name}`);
+        return readDatabaseContents(connection);
+      }),
+    ),
+  );
+
+/** Creates databases with nested views, triggers, events and a cross-database foreign key. */
+async function makeDatabases(): Promise<void> {
+  await inSession(async (_, connection) => {
+    for (const each of SHOP_FIXTURE_STATEMENTS)
+      await (typeof each === "string"
+        ? connection.query(
+            each
+              .replace("CREATE USER", "CREATE USER IF NOT EXISTS")
+              .replace("ROW_FORMAT=FIXED", "")
+              .replace(/ENGINE=(MyISAM|MEMORY)/, "ENGINE=InnoDB"),
+          )
+        : connection.query(...each));
+  });
+  await run(
+    "CREATE DATABASE stock DEFAULT CHARACTER SET latin1",
+    "CREATE TABLE stock.reserved (customer INT UNSIGNED PRIMARY KEY, CONSTRAINT whose FOREIGN KEY (customer) REFERENCES shop.customers (id))",
+    "INSERT INTO stock.reserved VALUES (1)",
+    "CREATE VIEW stock.people AS SELECT name FROM shop.spenders",
+  );
+}
+
+const MISTAKES = [
+  "DELETE FROM shop.sales",
+  "DROP TRIGGER shop.numbered",
+  // The same name is a table in one version and a view in the other.
+  "DROP VIEW shop.`a view of it`",
+  "CREATE TABLE shop.`a view of it` (id INT PRIMARY KEY)",
+  "DROP TABLE shop.codes",
+  "CREATE VIEW shop.codes AS SELECT 1 AS one",
+  "DROP FUNCTION shop.twice",
+  "CREATE FUNCTION shop.twice(n INT) RETURNS INT DETERMINISTIC RETURN 3 * n",
+  "GRANT EXECUTE ON FUNCTION shop.twice TO joe",
+  "CREATE TABLE shop.later (id INT PRIMARY KEY)",
+  "CREATE TRIGGER shop.odd BEFORE INSERT ON shop.later FOR EACH ROW SET NEW.id = NEW.id + 1",
+];
+
+beforeAll(async () => {
+  server = await DumpSourceServer.start(buildMysqlServerCommands("/usr/sbin/mysqld"));
+  await run("CREATE DATABASE porpoise", "CREATE USER joe");
+  await makeDatabases();
+  restored = await readContents();
+  record = await inSession((execute) => renameDatabasesForStaging(execute, ID, NAMES));
+  await run("DROP DATABASE stock", "DROP DATABASE shop");
+  await makeDatabases();
+  await run(...MISTAKES);
+  former = await readContents();
+  await inSession((execute) => createDatabaseRestoreRecord(execute, ID, record));
+}, 300_000);
+afterAll(() => server.close());
+beforeEach(async () => {
+  expect(await readContents()).toEqual(former);
+});
+
+const swapIn = (aside: StagingDatabaseRole): Promise<readonly string[]> =>
+  inSession((execute) => swapDatabases(execute, { id: ID, take: aside }));
+
+test("swaps in complete databases, keeps routine privileges and can swap back", async () => {
+  expect(await swapIn("restored")).toEqual([]);
+  expect(await readContents()).toEqual(restored);
+  expect(await swapIn("restored")).toEqual([]);
+  const grants = await inSession((execute) => execute("SHOW GRANTS FOR joe"));
+  expect(JSON.stringify(grants)).toContain("GRANT EXECUTE ON FUNCTION `shop`.`twice`");
+  const [aside] = await inSession((execute) =>
+    execute(`SELECT COUNT(*) count FROM ${buildStagingDatabaseName(ID, "former", "shop")}.later`),
+  );
+  expect(aside).toEqual({ count: 0 });
+  expect(await swapIn("former")).toEqual([]);
+});
+
+test("the swap waits for open transactions without blocking other sessions for long", async () => {
+  await inSession(async (execute) => {
+    await execute("START TRANSACTION");
+    await execute("SELECT * FROM shop.later");
+    const taking = swapIn("restored");
+    const began = performance.now();
+    await new Promise((resolve) => setTimeout(resolve, 1_000));
+    await run("SELECT * FROM shop.visits", "INSERT INTO shop.visits (id) VALUES (90)");
+    expect(performance.now() - began).toBeLessThan(20_000);
+    await run("DELETE FROM shop.visits WHERE id = 90");
+    await execute("COMMIT");
+    expect(await taking).toEqual([]);
+  });
+  expect(await readContents()).toEqual(restored);
+  await swapIn("former");
+}, 120_000);
+
+test("the swap is rejected when another database has gained a foreign key into it", async () => {
+  await run(
+    "CREATE DATABASE other",
+    "CREATE TABLE other.likes (customer INT UNSIGNED, CONSTRAINT who FOREIGN KEY (customer) REFERENCES shop.customers (id))",
+  );
+  await expect(swapIn("restored")).rejects.toThrow(
+    /who from other.likes to shop.customers. Include those databases in the restore/,
+  );
+  await run("DROP DATABASE other");
+});
+
+test("a RENAME lock timeout loses no triggers", async () => {
+  let isFirst = true;
+  await inSession(async (execute) => {
+    const timeOutOnce: SqlQueryFunction = async (statement) => {
+      if (!statement.startsWith("RENAME") || !isFirst) return execute(statement);
+      isFirst = false;
+      throw Object.assign(new Error("Lock wait timeout exceeded"), { errno: 1205, sqlState: "HY000" });
+    };
+    expect(await swapDatabases(timeOutOnce, { id: ID, take: "restored" })).toEqual([]);
+  });
+  expect([isFirst, await readContents()]).toEqual([false, restored]);
+  await swapIn("former");
+  expect(await readContents()).toEqual(former);
+});
+
+/** Destroys the connection just before or after the modifying statement number `at`. */
+const disconnectAtChange =
+  (
+    execute: SqlQueryFunction,
+    connection: Connection,
+    { at, when }: { readonly at: number; readonly when: string },
+  ): SqlQueryFunction =>
+  async (statement) => {
+    const isChange = !/^(SELECT|SHOW|SET|USE|UNLOCK)/.test(statement);
+    if (isChange) changes += 1;
+    const isLast = isChange && changes === at;
+    if (isLast && when === "before") connection.destroy();
+    const rows = await execute(statement);
+    if (isLast) connection.destroy();
+    return rows;
+  };
+let changes = 0;
+
+test("a retry completes a swap that was killed at any statement", async () => {
+  for (let at = 1, changeCount = at; at <= changeCount; at += 1)
+    for (const when of ["before", "after"])
+      for (const aside of ["restored", "former"] as const) {
+        changes = 0;
+        await inSession((execute, connection) =>
+          swapDatabases(disconnectAtChange(execute, connection, { at, when }), { id: ID, take: aside }),
+        ).catch(() => undefined);
+        changeCount = Math.max(changeCount, changes + 1);
+        expect(await swapIn(aside)).toEqual([]);
+        expect([at, when, await readContents()]).toEqual([
+          at,
+          when,
+          aside === "restored" ? restored : former,
+        ]);
+      }
+}, 1_200_000);
+
+test("discards the staging databases only if the swap record exists", async () => {
+  await swapIn("restored");
+  await run(`RENAME TABLE porpoise.restore_${ID}_served TO porpoise.hidden`);
+  await expect(inSession((execute) => dropSetAsideDatabases(execute, ID))).rejects.toThrow(
+    /^table porpoise.restore_aaaaaaaa_served, .* has been deleted.* porpoise_former_aaaaaaaa_shop, /,
+  );
+  await run(`RENAME TABLE porpoise.hidden TO porpoise.restore_${ID}_served`);
+  await swapIn("former");
+  await inSession((execute) => dropSetAsideDatabases(execute, ID));
+  const left = await inSession((execute) => execute("SHOW DATABASES LIKE 'porpoise%'"));
+  expect(left.map((row) => Object.values(row)[0])).toEqual(["porpoise"]);
+});

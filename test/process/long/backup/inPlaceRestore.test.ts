@@ -1,0 +1,194 @@
+/**
+ * Tests the members' part of an in-place restore: mistakenly deleted rows return on every member, and the
+ * restore can be reverted without loss. The test acts as the controller.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { createConnection } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import {
+  prepareBackupJobConfig,
+  listLeftoverFiles,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/process/backupJob";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+import { InPlaceRestoreDriver } from "../../inPlaceRestoreDriver";
+import {
+  measureLongestWriteGapMs,
+  createWriterTable,
+  runFaultUnderWrites,
+  checkDataIntegrity,
+  UniqueIdWriter,
+} from "../../writers";
+
+let cluster: LoopbackCluster;
+/** The instance on whose volume the data is swapped. */
+let chosen: LoopbackInstance;
+let before: UniqueIdWriter;
+let sinceBackup: UniqueIdWriter;
+let exchange: InPlaceRestoreDriver;
+
+beforeAll(async () => {
+  cluster = await LoopbackCluster.start({ net: 191, template: true, ...RELAXED_FAILOVER_TIMING });
+  chosen = await cluster.waitForPrimary({ limitMs: 300_000 });
+  exchange = new InPlaceRestoreDriver(cluster, chosen);
+  await cluster.putIntent({ initialised: true });
+  await createWriterTable(cluster);
+});
+afterAll(() => cluster.close());
+
+const data = (): string => join(chosen.directory, "data");
+const listStagedFiles = (): string[] => listLeftoverFiles(join(data(), "restore")).sort();
+
+async function write(label: string): Promise<UniqueIdWriter> {
+  const writer = new UniqueIdWriter(cluster, label);
+  await waitUntil("some rows", () => writer.acks.length > 50);
+  await writer.stop();
+  return writer;
+}
+
+async function countRowsPerMember(label: string): Promise<number[]> {
+  const count = `SELECT COUNT(*) n FROM app.ids WHERE id LIKE '${label}-%'`;
+  return Promise.all(cluster.instances.map(async (each) => Number((await each.sql(count))[0]?.["n"])));
+}
+
+const expectedCounts = ({ acks }: UniqueIdWriter): number[] => cluster.instances.map(() => acks.length);
+
+/** Creates the three accounts that the backup contains. */
+const ACCOUNTS = [
+  "CREATE USER dropped IDENTIFIED BY 'first'",
+  "CREATE USER changed IDENTIFIED BY 'first'",
+  "CREATE USER definer IDENTIFIED BY 'first'",
+  "GRANT SELECT ON app.* TO dropped, changed, definer",
+  "CREATE ROLE readers",
+  "CREATE DEFINER=definer SQL SECURITY DEFINER VIEW app.some AS SELECT id FROM app.ids LIMIT 1",
+];
+/** Account changes between the backup and the restore. */
+const LATER_ACCOUNT_CHANGES = [
+  "DROP USER dropped",
+  "ALTER USER changed IDENTIFIED BY 'second'",
+  "DROP USER definer",
+  "CREATE USER later IDENTIFIED BY 'first' WITH MAX_USER_CONNECTIONS 7",
+  "GRANT readers TO later",
+  "SET DEFAULT ROLE readers TO later",
+  "GRANT BACKUP_ADMIN ON *.* TO later",
+];
+
+async function onPrimary(statements: readonly string[]): Promise<void> {
+  const primary = await cluster.waitForPrimary();
+  for (const statement of statements) await primary.sql(statement);
+}
+
+/** Lists the combinations of user and password that can log in. */
+async function listWorkingLogins(): Promise<string[]> {
+  const tries = ["dropped", "changed", "definer", "later"].flatMap((user) =>
+    ["first", "second"].map(async (password) => {
+      const login = {
+        host: chosen.host,
+        port: LOOPBACK_PORTS.mysql,
+        user,
+        password,
+        ssl: { rejectUnauthorized: false },
+      };
+      const open = await createConnection(login).catch(() => undefined);
+      open?.destroy();
+      return open === undefined ? [] : [`${user}: ${password}`];
+    }),
+  );
+  return (await Promise.all(tries)).flat();
+}
+
+test("stages a backup alongside the active data without interrupting writers", async () => {
+  before = await write("before");
+  await onPrimary(ACCOUNTS);
+  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const backup = prepareBackupJobConfig(cluster, chosen, { store, uid: "11111111" });
+  expect((await startBackupJobProcess(cluster.directory, "backup", backup).ended).code).toBe(0);
+  sinceBackup = await write("since");
+  await onPrimary(LATER_ACCOUNT_CHANGES);
+  await chosen.sql("SET GLOBAL super_read_only=OFF").catch(() => undefined);
+  const writer = new UniqueIdWriter(cluster, "meanwhile", 10);
+  const app = await chosen.connect();
+  await app.query("DELETE FROM app.ids WHERE id LIKE 'before-%'");
+  app.destroy();
+  const config = prepareRestoreJobConfig(cluster, { store, path: backup.path, data: data(), beside: true });
+  const { code, result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+  await writer.stop();
+  expect({ code, result }).toMatchObject({
+    code: 0,
+    result: { path: backup.path, accounts: ["changed@%", "definer@%", "dropped@%"] },
+  });
+  expect(listStagedFiles()).toEqual(["prepared", "prepared.json"]);
+  expect(writer.errors).toEqual([]);
+  expect(await countRowsPerMember("before")).toEqual([0, 0, 0]);
+});
+
+test("rejects a data swap while the cluster accepts writes", async () => {
+  const clusterId = "7d3c1a52-0000-4000-8000-000000000199";
+  expect(await exchange.sendRequest({ step: "swap", take: "prepared", clusterId })).toMatchObject({
+    status: 409,
+    answer: { reason: `${chosen.name} has not been notified yet that the cluster is closed to clients` },
+  });
+  expect((await cluster.waitForPrimary()).name).toBe(chosen.name);
+});
+
+test("the data swap restores the deleted rows on all three members", async () => {
+  const writers = [new UniqueIdWriter(cluster, "restored"), new UniqueIdWriter(cluster, "restored2")];
+  await waitUntil("writes", () => writers.every(({ acks }) => acks.length > 10));
+  const since = performance.now();
+  await exchange.swap("prepared");
+  const from = writers.map(({ acks }) => acks.length);
+  await waitUntil("writes after it", () =>
+    writers.every(({ acks }, at) => acks.length > (from[at] ?? 0) + 10),
+  );
+  await Promise.all(writers.map((writer) => writer.stop()));
+  console.log(`downtime of the data swap: ${measureLongestWriteGapMs(writers, since)} ms`);
+  await cluster.waitForPrimary({ limitMs: 120_000 });
+  await waitUntil("all have the rows", async () => {
+    return JSON.stringify(await countRowsPerMember("before")) === JSON.stringify(expectedCounts(before));
+  });
+  expect(await countRowsPerMember("since")).toEqual([0, 0, 0]);
+  expect(listStagedFiles()).toEqual(["former"]);
+});
+
+test("an in-place restore keeps the current accounts and passwords", async () => {
+  expect(await listWorkingLogins()).toEqual(["changed: second", "later: first"]);
+  const primary = await cluster.waitForPrimary();
+  const grants = await primary.sql("SHOW GRANTS FOR later");
+  expect(grants.map((row) => Object.values(row)[0])).toEqual([
+    "GRANT USAGE ON *.* TO `later`@`%`",
+    "GRANT BACKUP_ADMIN ON *.* TO `later`@`%`",
+    "GRANT `readers`@`%` TO `later`@`%`",
+  ]);
+  const limits = await primary.sql("SELECT max_user_connections n FROM mysql.user WHERE user = 'later'");
+  expect(limits).toEqual([{ n: 7 }]);
+  expect(await primary.sql("SELECT COUNT(*) > 0 works FROM app.some")).toEqual([{ works: 1 }]);
+  await onPrimary(["DROP USER later", "ALTER USER changed IDENTIFIED BY 'first'"]);
+});
+
+test("reverting an in-place restore recovers every row, even if the member is killed partway", async () => {
+  await chosen.sql("SELECT 1");
+  const clusterId = await exchange.requestSwap("former");
+  await waitUntil("the order is on the volume", () => existsSync(join(data(), "restore/order.json")));
+  await chosen.end(); // Kills the entire pod.
+  await chosen.start();
+  await exchange.completeSwap(clusterId);
+  await cluster.waitForPrimary({ limitMs: 120_000 });
+  expect([await countRowsPerMember("before"), await countRowsPerMember("since")]).toEqual([
+    [0, 0, 0],
+    expectedCounts(sinceBackup),
+  ]);
+  expect(await listWorkingLogins()).toEqual(["changed: first"]);
+  expect(listStagedFiles()).toEqual(["undone"]);
+  expect(await exchange.sendRequest({ step: "discard", what: "former" })).toEqual({
+    status: 200,
+    answer: { done: true },
+  });
+  expect(listStagedFiles()).toEqual([]);
+  const { writers } = await runFaultUnderWrites(cluster, "after", async () => {});
+  const { lost, divergent } = await checkDataIntegrity(cluster, await cluster.waitForPrimary(), writers);
+  expect([Object.values(lost), divergent]).toEqual([[0, 0, 0], []]);
+});

@@ -1,0 +1,104 @@
+/**
+ * Bootstraps a three-instance cluster from a point in time after another cluster's only backup, archived
+ * under write load. It must contain every row acknowledged before the target and become healthy.
+ */
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
+import { LoopbackService } from "../../../kit/applications/service";
+import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/process/backupJob";
+import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+import { queryExecutedGtidText } from "../../checksums";
+import { createWriterTable, runFaultUnderWrites, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+
+let cluster: LoopbackCluster;
+let service: LoopbackService;
+let archive: ArchiverProcess;
+const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+
+beforeAll(async () => {
+  cluster = await LoopbackCluster.start({ net: 55, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary({ limitMs: 300_000 });
+  await cluster.putIntent({ initialised: true });
+  await createWriterTable(cluster);
+  service = await LoopbackService.open(async () => {
+    const endpoint = await cluster.endpoint();
+    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
+  });
+  const config = prepareBackupJobConfig(cluster, await cluster.waitForPrimary(), {
+    store: store(),
+    uid: "11111111",
+  });
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).code).toBe(0);
+  archive = ArchiverProcess.start({
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    port: service.port,
+    clusterId: cluster.intent.clusterId,
+    password: TEST_MYSQL_ACCOUNTS.system.password,
+    tls: join(cluster.directory, "agent-tls"),
+  });
+});
+afterAll(async () => {
+  await archive?.kill();
+  service?.close();
+  await cluster.close();
+});
+
+test("bootstraps a healthy cluster from a point in time after the backup", async () => {
+  const writers = [1, 2].map((each) => new UniqueIdWriter(cluster, `w${each}`, 200));
+  const acknowledged = (): string[] => writers.flatMap(({ acks }) => acks.map(({ id }) => id));
+  const more = (count: number): Promise<void> => {
+    const have = acknowledged().length;
+    return waitUntil("more rows", () => acknowledged().length > have + count, 120_000);
+  };
+  await more(20);
+  const wanted = acknowledged();
+  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
+  const [row] = await primary.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
+  const time = String(row?.["at"]);
+  await more(20);
+  await Promise.all(writers.map((writer) => writer.stop()));
+  const last = parseGtidSet(await queryExecutedGtidText(primary));
+  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), last);
+  await waitUntil("all is archived", isArchived, 120_000);
+
+  const data = join(cluster.directory, "volume");
+  const config = prepareRestoreJobConfig(cluster, {
+    store: store(),
+    path: cluster.intent.clusterId,
+    data,
+    to: { time },
+  });
+  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+  expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
+  const restored = await LoopbackCluster.start({
+    net: 56,
+    template: true,
+    restored: data,
+    clusterId: "7d3c1a52-0000-4000-8000-000000000056",
+    ...RELAXED_FAILOVER_TIMING,
+  });
+  try {
+    const founder = await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
+    const rows = new Set((await founder.sql("SELECT id FROM app.ids")).map(({ id }) => String(id)));
+    expect(wanted.filter((id) => !rows.has(id))).toEqual([]);
+    expect(rows.size).toBeLessThan(acknowledged().length - 10);
+    await restored.putIntent({ initialised: true });
+    const names = restored.instances.map(({ name }) => name);
+    await restored.waitForVoters(names, 400_000);
+    const after = await runFaultUnderWrites(restored, "after", async () => {});
+    const whole = await restored.waitForPrimary({ limitMs: 300_000 });
+    const { lost, divergent } = await checkDataIntegrity(restored, whole, after.writers);
+    expect([Object.values(lost).filter((count) => count > 0), divergent]).toEqual([[], []]);
+  } finally {
+    await restored.close();
+  }
+}, 1_200_000);

@@ -1,0 +1,159 @@
+/**
+ * A volume is rolled back to an older copy, so mysqld assigns the same GTIDs to different transactions. Real
+ * agent, mysqld, archiver and Jobs: every restore returns a state that existed, or is refused.
+ */
+import { cp, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
+import type { RestoreTarget } from "../../../../api/wire/backups";
+import {
+  COPIED_DATA_MYSQLD_OPTIONS,
+  JobMysqld,
+  buildJobMysqldConfig,
+} from "../../../../workloads/backup/physical/mysqld";
+import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+import { queryExecutedGtidText } from "../../checksums";
+
+const LIMIT_MS = 120_000;
+
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let archive: ArchiverProcess | undefined;
+/** Holds the rows `early` and nothing else. */
+let firstBackup = "";
+
+const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+
+beforeAll(async () => {
+  cluster = await LoopbackCluster.start({ net: 144, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
+  await cluster.putIntent({ initialised: true });
+  await primary.sql("CREATE DATABASE shop");
+  await primary.sql("CREATE TABLE shop.notes (label VARCHAR(20), n INT, PRIMARY KEY (label, n))");
+  await insert("early", 3);
+  firstBackup = await backUp("11111111");
+});
+afterAll(async () => {
+  await archive?.kill();
+  await cluster.close();
+});
+
+async function insert(label: string, count: number): Promise<void> {
+  for (let n = 0; n < count; n += 1) await primary.sql(`INSERT INTO shop.notes VALUES ('${label}', ${n})`);
+}
+
+async function backUp(uid: string): Promise<string> {
+  const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid });
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).result).not.toHaveProperty(
+    "error",
+  );
+  return config.path;
+}
+
+/** Runs the archiver until it has everything. @returns its last report */
+async function archiveAll() {
+  const startedAt = new Date().toISOString();
+  const running = ArchiverProcess.start({
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    port: LOOPBACK_PORTS.mysql,
+    source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
+    clusterId: cluster.intent.clusterId,
+    password: TEST_MYSQL_ACCOUNTS.system.password,
+    tls: join(cluster.directory, "agent-tls"),
+  });
+  archive = running;
+  const state = await running.waitForState("that it works", ({ problem }) => problem === undefined);
+  await waitUntil("everything is archived", () => (running.reached?.at ?? "") > startedAt, LIMIT_MS);
+  expect(await running.stop()).toBe(0);
+  return state;
+}
+
+async function whileStopped(work: (volume: string, copy: string) => Promise<void>): Promise<void> {
+  await primary.terminate();
+  await work(join(primary.directory, "data"), join(cluster.directory, "volume-copy"));
+  await primary.start();
+  await cluster.waitForPrimary({ limitMs: LIMIT_MS });
+}
+
+const copyVolume = () => whileStopped((volume, copy) => cp(volume, copy, { recursive: true }));
+
+/** Rolls the volume back, then writes until every abandoned GTID has been used again. */
+async function rollBackAndWrite(label: string): Promise<void> {
+  const abandoned = parseGtidSet(await queryExecutedGtidText(primary));
+  await whileStopped(async (volume, copy) => {
+    await rm(volume, { recursive: true });
+    await rename(copy, volume);
+  });
+  await insert(label, 40);
+  expect(containsGtidSet(parseGtidSet(await queryExecutedGtidText(primary)), abandoned)).toBe(true);
+}
+
+/** @returns the number of restored rows by label, or the Job's error */
+async function restore(to: RestoreTarget, path = cluster.intent.clusterId) {
+  const data = join(cluster.directory, "restored");
+  await rm(data, { recursive: true, force: true });
+  const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, to });
+  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+  if ("error" in result) return result.error;
+  const server = await JobMysqld.start(
+    buildJobMysqldConfig(config, AbortSignal.timeout(LIMIT_MS)),
+    join(data, "mysql"),
+    COPIED_DATA_MYSQLD_OPTIONS,
+  );
+  try {
+    const rows = await server.query("SELECT label, COUNT(*) count FROM shop.notes GROUP BY label");
+    return Object.fromEntries(rows.map(({ label, count }) => [label, Number(count)]));
+  } finally {
+    await server.kill();
+  }
+}
+
+test("starts a new timeline although the GTID counter has caught up, and restores each side of the fork", async () => {
+  await archiveAll();
+  await copyVolume();
+  await insert("abandoned", 10);
+  const time = new Date(Date.now() + 1).toISOString();
+  expect((await archiveAll()).gap, "a restart is not a fork").toBeUndefined();
+
+  await rollBackAndWrite("real");
+  const { gap } = await archiveAll();
+  expect(await restore({ latest: true })).toEqual(expect.stringMatching(/Timeline 2 needs a backup/));
+  expect(gap?.fork).toEqual({ timeline: 2, cause: "diverged" });
+
+  const newBackup = await backUp("22222222");
+  await insert("later", 5);
+  const state = await archiveAll();
+  expect(state.gap).toBeUndefined();
+  expect(state.needs).toEqual([firstBackup, newBackup]);
+  expect(await restore({ latest: true })).toEqual({ early: 3, real: 40, later: 5 });
+  expect(await restore({ time })).toEqual({ early: 3, abandoned: 10 });
+});
+
+test("does not combine the archive with a backup of abandoned transactions that were never archived", async () => {
+  await archiveAll();
+  await copyVolume();
+  await insert("unarchived", 10);
+  const abandonedBackup = await backUp("33333333");
+
+  await rollBackAndWrite("kept");
+  expect((await archiveAll()).gap, "the archive itself has not forked").toBeUndefined();
+  const rows = await restore({ latest: true });
+  expect(rows).toMatchObject({ early: 3, kept: 40 });
+  expect(rows).not.toHaveProperty("unarchived");
+  expect(await restore({ latest: true }, abandonedBackup)).toMatch(/does not belong to timeline/);
+});

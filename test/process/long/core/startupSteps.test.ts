@@ -1,0 +1,207 @@
+/** A failure at any startup step leaves the instance fenced, and the retry completes every step. */
+import { existsSync } from "node:fs";
+import { cp, mkdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { createGroupMysqld } from "../../../../agent/groupReplication";
+import { encryptExistingData } from "../../../../agent/mysqld/encryptData";
+import { findCorruptPage } from "../../../../workloads/backup/physical/verify";
+import { waitUntil } from "../../../kit/waits";
+import {
+  MYSQLD_BOOT_TIMEOUT_MS,
+  LAB_CLUSTER_ID,
+  MysqldLab,
+  LONG_FENCE_TIMEOUTS,
+  type LabMember,
+} from "../../mysqldLab";
+import { STARTUP_FIXTURE_STATEMENTS, expectStartupComplete, PLAIN_TEXT_MARKER } from "../../startupFixture";
+import { findFilesContainingText } from "../../plainTextSearch";
+
+let plainLab: MysqldLab;
+let backup: string;
+const controlSession = (member: LabMember) => member.mysql.server.session("control");
+
+beforeAll(async () => {
+  plainLab = await MysqldLab.open();
+  const source = await (await plainLab.member(1)).fromTemplate();
+  await source.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await controlSession(source).batch([
+    "SET GLOBAL super_read_only=OFF",
+    "SET sql_log_bin=0",
+    ...STARTUP_FIXTURE_STATEMENTS,
+    "SET GLOBAL super_read_only=ON",
+  ]);
+  await source.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
+  backup = join(source.directory, "mysql");
+}, 300_000);
+afterAll(() => plainLab.close());
+
+/** An encrypted member on restored plain data. Its mysqld has not started yet. */
+async function restoredMember(): Promise<LabMember> {
+  const lab = await MysqldLab.open({ encryptionKey: "a key that is long enough" });
+  onTestFinished(() => lab.close());
+  const limits = { ...LONG_FENCE_TIMEOUTS, filesMs: 500, declaredMs: 500 };
+  const member = await lab.member(2, { userConfig: "default_time_zone=+02:00", limits });
+  await cp(backup, join(member.directory, "mysql"), { recursive: true });
+  await member.store.saveHost({ ...member.store.host, oldAccounts: true });
+  return member;
+}
+
+/** Calls `before` ahead of each round trip to the real server. It may throw or wait. */
+function intercept(session, before: (sql: string) => unknown): void {
+  const batch = session.batch.bind(session);
+  session.batch = async (statements: string[], limitMs?: number) => {
+    await before(statements.join("; "));
+    return batch(statements, limitMs);
+  };
+}
+
+/** Starts mysqld as the topology does. Resolves to the reason of a failure. */
+async function start(member: LabMember, topology = "raft"): Promise<string | undefined> {
+  if (topology === "raft")
+    return (await member.tryRun(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).reason;
+  return member.mysql.start({ isGivenUp: true }).then(() => undefined, String);
+}
+
+/** The `async` topology starts mysqld with the same action as `raft`. */
+test.each(["raft", "group"])(
+  "%s: mysqld stays down after a failure at each startup step, and a retry completes all steps",
+  async (topology) => {
+    const member = await restoredMember();
+    if (topology === "group") member.mysql = createGroupMysqld(member.options);
+    const failures = {
+      "checking that mysqld refuses clients": /no_persisted/,
+      "updating the restored accounts": /ACCOUNT LOCK/,
+      "encrypting the data": /ALTER TABLE `shop`.`parent`/,
+      "exempting the agent's accounts": /ALTER USER .* MAX_USER_CONNECTIONS/,
+      "setting the options of this MySQL series": /SELECT @@version version/,
+      "setting the time zone": /SET GLOBAL time_zone/,
+      "opening the agent's sessions": /^open nudge0$/,
+      "rotating the master key": /ROTATE INNODB MASTER KEY/,
+    };
+    let failing: RegExp | undefined;
+    const inject = (action: string): void => {
+      if (failing?.test(action)) throw new Error("injected failure");
+    };
+    intercept(controlSession(member), inject);
+    const nudge = member.mysql.server.session("nudge0");
+    const open = nudge.open.bind(nudge);
+    nudge.open = async () => {
+      inject("open nudge0");
+      return open();
+    };
+    const rotation = "2026-01-01T00:00:00Z";
+    const observed: unknown[] = [];
+    for (failing of Object.values(failures)) {
+      expect(await start(member, topology), String(failing)).toContain("injected failure");
+      const { pid, startupFailure } = member.mysql.snapshot();
+      observed.push({ pid, startupFailure });
+      member.options.encryption.rotation = () => rotation;
+    }
+    expect(observed).toEqual(
+      Object.keys(failures).map((step) => ({
+        pid: undefined,
+        startupFailure: expect.stringContaining(step),
+      })),
+    );
+
+    failing = undefined;
+    expect(await start(member, topology)).toBeUndefined();
+    await expectStartupComplete(member);
+    expect(member.mysql.snapshot()).toMatchObject({ startupFailure: undefined, keyring: { rotation } });
+    expect(member.store.host.oldAccounts).toBeUndefined();
+    expect(await member.executed()).toBe("");
+    expect(await findFilesContainingText(join(member.directory, "mysql/shop"), PLAIN_TEXT_MARKER)).toEqual(
+      [],
+    );
+
+    // A snapshot of data that were encrypted afterwards, and whose master key was rotated, passes verification.
+    await member.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
+    const { command, encryption, paths } = member.options;
+    const program = { command, encryption, signal: new AbortController().signal };
+    expect(await findCorruptPage({ program, datadir: paths.datadir, options: {} })).toBeUndefined();
+  },
+);
+
+test("a new agent completes an interrupted startup, and encryption resumes after a failure of each statement", async () => {
+  const member = await restoredMember();
+  await new Promise((interrupted) => {
+    intercept(
+      controlSession(member),
+      (sql) => sql.includes("ACCOUNT LOCK") && new Promise(() => interrupted(sql)),
+    );
+    member.mysql.start(0, { verb: "startMysqld" });
+  });
+  const pid = await member.pid();
+  member.mysql.server.close();
+  await member.attach();
+
+  const failed = new Set<string>();
+  let isInjecting = true;
+  intercept(controlSession(member), (sql) => {
+    if (!isInjecting || failed.has(sql)) return;
+    failed.add(sql);
+    controlSession(member).drop(new Error("connection lost"));
+    throw new Error("injected failure");
+  });
+  for (let attempt = 0; attempt < 100 && isInjecting; attempt += 1)
+    await encryptExistingData(member.mysql.server, false).then(
+      () => (isInjecting = false),
+      (error) => expect(String(error)).toContain("injected failure"),
+    );
+  expect([...failed].at(-1)).toContain("DROP TABLE");
+
+  expect(await start(member)).toBeUndefined();
+  await expectStartupComplete(member);
+  expect([await member.pid(), await member.executed()]).toEqual([pid, ""]);
+});
+
+test("a table that cannot be encrypted blocks startup after a restore, but is only reported on a live instance", async () => {
+  const member = await restoredMember();
+  intercept(controlSession(member), (sql) => {
+    if (sql.includes("ALTER TABLE `shop`.`child`"))
+      throw Object.assign(new Error("table is full"), { errno: 1114 });
+  });
+  const keptAccounts = join(member.directory, "restore/accounts");
+  await mkdir(keptAccounts, { recursive: true }); // A directory cannot be read as a file.
+  expect(await start(member)).toContain(`delete ${keptAccounts}`);
+  await rm(keptAccounts, { recursive: true });
+  for (const attempt of ["first", "second"])
+    expect(await start(member), attempt).toMatch(/`shop`.`child`.*table is full.*allow-plain-tables/);
+
+  const override = join(member.directory, "allow-plain-tables");
+  await writeFile(override, "");
+  expect(await start(member)).toBeUndefined();
+  expect(existsSync(override)).toBe(false);
+
+  await member.store.save({ ...member.store.durable, clusterId: LAB_CLUSTER_ID });
+  await member.sql(`SET GLOBAL gtid_purged='${LAB_CLUSTER_ID}:1'`);
+  await member.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
+  expect(await start(member)).toBeUndefined();
+  const tablespaces = () => member.mysql.snapshot().keyring?.tablespaces;
+  expect(tablespaces()).toEqual({
+    plain: 1,
+    examples: ["shop/child"],
+    error: expect.stringContaining("is full"),
+  });
+
+  await member.sql("SET GLOBAL super_read_only=OFF");
+  await member.sql("DROP TABLE shop.child");
+  await waitUntil(
+    "the next check of the tablespaces",
+    () => tablespaces()?.plain === 0,
+    MYSQLD_BOOT_TIMEOUT_MS,
+  );
+});
+
+test("mysqld gets no reserved option and no included file from the ConfigMap", async () => {
+  const [script, included] = ["init.sql", "more.cnf"].map((name) => join(plainLab.directory, name));
+  await writeFile(script, "DO 1;\n");
+  await writeFile(included, "[mysqld]\nwait_timeout=77\n");
+  const userConfig = `init_file=${script}\n!include ${included}\nnet_retry_count=7`;
+  const member = await (await plainLab.member(3, { userConfig })).fromTemplate();
+  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  expect(
+    await member.sql("SELECT @@init_file file, @@global.wait_timeout wait, @@net_retry_count retries"),
+  ).toEqual([{ file: null, wait: 28_800, retries: 7 }]);
+});

@@ -1,0 +1,216 @@
+/**
+ * Tests point-in-time recovery and a reverted in-place restore of an encrypted cluster. Neither the store nor
+ * a volume may contain plain text.
+ */
+import { writeFileSync } from "node:fs";
+import { copyFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { scanBinlogFile } from "../../../../agent/binlog/scan";
+import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
+import { KeyringManager } from "../../../../lib/keyring/manager";
+import { LoopbackService } from "../../../kit/applications/service";
+import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import {
+  prepareBackupJobConfig,
+  buildJobEncryptionConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+import { queryExecutedGtidText } from "../../checksums";
+import { readKeyringSealingKeyId } from "../../keyringStatus";
+import { InPlaceRestoreDriver } from "../../inPlaceRestoreDriver";
+import { findFilesContainingText } from "../../plainTextSearch";
+import { createWriterTable, UniqueIdWriter } from "../../writers";
+
+const [FIRST_KEY, SECOND_KEY] = ["first key, long enough", "second key, long enough"];
+const LONG_MS = 300_000;
+/** A marker in every row that must not appear in any file. */
+const TEXT = "known-text-0123456789";
+
+let cluster: LoopbackCluster;
+let service: LoopbackService;
+let archive: ArchiverProcess;
+let chosen: LoopbackInstance;
+/** The backup's path in the store. */
+let path = "";
+let key = "";
+const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+
+beforeAll(async () => {
+  cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    net: 212,
+    template: true,
+    members: 2,
+    encryptionKey: FIRST_KEY,
+  });
+  chosen = await cluster.waitForPrimary({ limitMs: LONG_MS });
+  await cluster.putIntent({ initialised: true });
+  await createWriterTable(cluster);
+  service = await LoopbackService.open(async () => {
+    const endpoint = await cluster.endpoint();
+    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
+  });
+  key = join(cluster.directory, "key");
+  writeFileSync(key, "0123456789abcdef".repeat(4));
+  await write("early");
+  const encryption = buildJobEncryptionConfig(cluster, "backup");
+  const config = prepareBackupJobConfig(cluster, chosen, {
+    store: store(),
+    uid: "11111111",
+    key,
+    encryption,
+  });
+  expect(await startBackupJobProcess(cluster.directory, "backup", config).ended).toMatchObject({ code: 0 });
+  ({ path } = config);
+  archive = ArchiverProcess.start({
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    port: service.port,
+    key,
+    clusterId: cluster.intent.clusterId,
+    password: TEST_MYSQL_ACCOUNTS.system.password,
+    tls: join(cluster.directory, "agent-tls"),
+  });
+}, 600_000);
+afterAll(async () => {
+  await archive?.kill();
+  service?.close();
+  await cluster?.close();
+});
+
+/** Writes rows with the label and returns their number. */
+async function write(label: string): Promise<number> {
+  const writer = new UniqueIdWriter(cluster, `${TEXT}-${label}`);
+  await waitUntil("some rows", () => writer.acks.length > 50, 120_000);
+  await writer.stop();
+  return writer.acks.length;
+}
+
+const labels = ["early", "later", "last"] as const;
+
+const countRowsByLabel = async (instance: LoopbackInstance): Promise<number[]> => {
+  const count = (label: string): string => `SUM(id LIKE '${TEXT}-${label}-%') ${label}`;
+  const [row = {}] = await instance.sql(`SELECT ${labels.map(count).join(", ")} FROM app.ids`);
+  return labels.map((label) => Number(row[label]));
+};
+
+let written: number[] = [];
+let exchange: InPlaceRestoreDriver;
+
+test("point-in-time recovery of an encrypted cluster restores exactly the rows before the target", async () => {
+  const early = (await countRowsByLabel(chosen))[0] ?? 0;
+  const later = await write("later");
+  const [row] = await chosen.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
+  written = [early, later, await write("last")];
+  const last = parseGtidSet(await queryExecutedGtidText(chosen));
+  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), last);
+  await waitUntil("all is archived", isArchived, 120_000);
+  expect(await findFilesContainingText(store().path, TEXT)).toEqual([]);
+
+  const data = join(cluster.directory, "volume");
+  const config = prepareRestoreJobConfig(cluster, {
+    store: store(),
+    path: cluster.intent.clusterId,
+    data,
+    key,
+    to: { time: String(row?.["at"]) },
+    encryption: buildJobEncryptionConfig(cluster, "restore"),
+  });
+  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+  expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
+  expect(await findFilesContainingText(data, TEXT)).toEqual([]);
+  const clusterId = "7d3c1a52-0000-4000-8000-000000000213";
+  const restored = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    net: 213,
+    template: true,
+    members: 1,
+    restored: data,
+    clusterId,
+    encryptionKey: FIRST_KEY,
+  });
+  try {
+    const founder = await restored.waitForPrimary({ limitMs: LONG_MS });
+    expect(await countRowsByLabel(founder)).toEqual([early, later, 0]);
+  } finally {
+    await restored.close();
+  }
+});
+
+/** Checks whether the active data directory's keyring can decrypt the binary log. */
+async function canDecryptLog(log: string): Promise<boolean> {
+  const encryption = buildJobEncryptionConfig(cluster, "nobody");
+  const datadir = join(chosen.directory, "data/mysql");
+  const keys = await new KeyringManager({ datadir, command: [], encryption }).loadBinlogKeys();
+  return scanBinlogFile(log, () => true, keys).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Runs the Job that stages the backup alongside the active data. */
+const prepare = () => {
+  const data = join(chosen.directory, "data");
+  const encryption = buildJobEncryptionConfig(cluster, "beside");
+  const config = prepareRestoreJobConfig(cluster, {
+    store: store(),
+    path,
+    data,
+    key,
+    beside: true,
+    encryption,
+  });
+  return startBackupJobProcess(cluster.directory, "restore", config).ended;
+};
+
+test("an in-place restore can be reverted after the key was replaced and the old key deleted", async () => {
+  exchange = new InPlaceRestoreDriver(cluster, chosen);
+  const data = join(chosen.directory, "data");
+  expect(await prepare()).toMatchObject({ code: 0 });
+  const log = join(cluster.directory, "binlog.before");
+  await copyFile(join(data, "mysql/binlog.000001"), log);
+  await exchange.swap("prepared");
+  await cluster.waitForPrimary({ limitMs: LONG_MS });
+  for (const instance of cluster.instances)
+    expect(await countRowsByLabel(instance)).toEqual([written[0], 0, 0]);
+  expect(await findFilesContainingText(data, TEXT)).toEqual([]);
+  // Earlier logs, such as those in discarded/, must stay readable.
+  expect(await canDecryptLog(log)).toBe(true);
+
+  const before = await readKeyringSealingKeyId(chosen);
+  await cluster.writeKey({ current: SECOND_KEY, former: FIRST_KEY });
+  for (const instance of cluster.instances)
+    await waitUntil("the new key", async () => (await readKeyringSealingKeyId(instance)) !== before);
+  await cluster.writeKey({ current: SECOND_KEY });
+
+  await exchange.swap("former");
+  await cluster.waitForPrimary({ limitMs: LONG_MS });
+  for (const instance of cluster.instances) expect(await countRowsByLabel(instance)).toEqual(written);
+});
+
+test("restores an older backup in place with the previous key, and restarts after the restore is accepted", async () => {
+  const wrongKeyError =
+    /^key key of Secret shop-keyring cannot decrypt .*, which was encrypted with a different key\. Add that key/;
+  expect((await prepare()).result).toEqual({ error: expect.stringMatching(wrongKeyError) });
+  await cluster.writeKey({ current: SECOND_KEY, former: FIRST_KEY });
+  expect(await prepare()).toMatchObject({ code: 0 });
+  await cluster.writeKey({ current: SECOND_KEY });
+  await exchange.swap("prepared");
+  expect(await exchange.sendRequest({ step: "discard", what: "former" })).toMatchObject({ status: 200 });
+  await chosen.end();
+  await rm(chosen.memory, { recursive: true });
+  await chosen.start();
+  await cluster.waitForPrimary({ limitMs: LONG_MS });
+  for (const instance of cluster.instances)
+    expect(await countRowsByLabel(instance)).toEqual([written[0], 0, 0]);
+});

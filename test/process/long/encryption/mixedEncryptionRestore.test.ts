@@ -1,0 +1,273 @@
+/**
+ * Tests restores between encrypted and unencrypted clusters. Dumps and SQL files adopt the target's
+ * encryption setting, a physical backup needs its key, and single databases can be restored into a running
+ * cluster.
+ */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createConnection } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { buildBackupPath, type DumpJobConfig, type InitJobConfig } from "../../../../api/wire/backups";
+import { LoopbackService } from "../../../kit/applications/service";
+import {
+  prepareBackupJobConfig,
+  buildJobEncryptionConfig,
+  writeMysqldWrapperScript,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { declareRestoreAccount } from "../../restoreLogin";
+import { findFilesContainingText } from "../../plainTextSearch";
+
+const KEY = "a key that nobody guesses";
+const LONG_MS = 300_000;
+/** A marker in the rows that must not appear in any file of an encrypted cluster. */
+const TEXT = "known-text-0123456789";
+const done = { code: 0, result: { path: expect.any(String) as string } };
+
+let encrypted: LoopbackCluster;
+let plain: LoopbackCluster;
+let service: LoopbackService;
+let login = "";
+let clients: DumpJobConfig["clients"];
+
+async function open(net: number, more: object): Promise<LoopbackCluster> {
+  const cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    net,
+    template: true,
+    members: 1,
+    ...more,
+  });
+  await cluster.waitForPrimary({ limitMs: LONG_MS });
+  await cluster.putIntent({ initialised: true });
+  return cluster;
+}
+
+/** Runs statements as the system account. */
+async function run(cluster: LoopbackCluster, ...statements: readonly string[]): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+  const socketPath = join((await cluster.waitForPrimary()).directory, "run/mysqld.sock");
+  const connection = await createConnection({ socketPath, user, password });
+  for (const statement of statements) await connection.query(statement);
+  connection.destroy();
+}
+
+beforeAll(async () => {
+  clients = await resolveMysqlClientCommands();
+  encrypted = await open(214, { encryptionKey: KEY });
+  service = await LoopbackService.open(async () => {
+    const endpoint = await encrypted.endpoint();
+    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
+  });
+  const shop = { owner: "retail/shop", name: "shop", present: true, adopt: false, readOnly: false };
+  login = await declareRestoreAccount(encrypted, service.port, [{ ...shop, encrypted: true }]);
+  await run(
+    encrypted,
+    "CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT) PARTITION BY HASH (id) PARTITIONS 2",
+    `INSERT INTO shop.notes VALUES (1, '${TEXT}'), (2, ' /*!80016 ENCRYPTION=''Y'' */')`,
+  );
+  plain = await open(215, {});
+  await run(
+    plain,
+    "CREATE DATABASE shop",
+    "CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT)",
+    `INSERT INTO shop.notes VALUES (1, '${TEXT}'), (2, ' /*!80016 ENCRYPTION=''Y'' */')`,
+  );
+}, 900_000);
+afterAll(async () => {
+  service?.close();
+  await plain?.close();
+  await encrypted?.close();
+});
+
+const getStore = ({ directory }: LoopbackCluster) =>
+  ({ kind: "directory", path: join(directory, "store") }) as const;
+const jobKeys = (cluster: LoopbackCluster, job: string): object =>
+  cluster === encrypted ? { encryption: buildJobEncryptionConfig(encrypted, job) } : {};
+
+/** Takes a backup and returns its path in the cluster's store. */
+async function backUp(cluster: LoopbackCluster, method: "backup" | "dump"): Promise<string> {
+  const uid = method === "dump" ? "11111111" : "22222222";
+  const source = await cluster.waitForPrimary();
+  const config = {
+    ...prepareBackupJobConfig(cluster, source, {
+      store: getStore(cluster),
+      uid,
+      ...jobKeys(cluster, method),
+    }),
+
+    clients,
+    path: buildBackupPath(cluster.intent.clusterId, new Date(), uid, method === "dump" ? method : "clone"),
+  };
+  expect(await startBackupJobProcess(cluster.directory, method, config).ended).toMatchObject(done);
+  return config.path;
+}
+
+/** Restores a backup onto a volume with the encryption settings of `to`. */
+async function restoreVolume(to: LoopbackCluster, from: LoopbackCluster, path: string) {
+  const data = join(to.directory, `volume-${path.slice(-8)}-${from.options.net}`);
+  const config = prepareRestoreJobConfig(to, {
+    store: getStore(from),
+    path,
+    data,
+    ...jobKeys(to, "restore"),
+  });
+  return { data, ...(await startBackupJobProcess(to.directory, "restore", { ...config, clients }).ended) };
+}
+
+/** Starts a cluster on the restored data with the encryption settings of `to`. */
+async function withRestoredCluster<T>(
+  to: LoopbackCluster,
+  restored: string,
+  check: (first: LoopbackInstance) => Promise<T>,
+): Promise<T> {
+  const clusterId = "7d3c1a52-0000-4000-8000-000000000216";
+  const key = to === encrypted ? { encryptionKey: KEY } : {};
+  const cluster = await open(216, { restored, clusterId, ...key });
+  try {
+    return await check(await cluster.waitForPrimary());
+  } finally {
+    await cluster.close();
+  }
+}
+
+const notes = [{ note: TEXT }, { note: " /*!80016 ENCRYPTION='Y' */" }];
+const notesOn = (instance: LoopbackInstance) => instance.sql("SELECT note FROM shop.notes ORDER BY id");
+const SELECT_UNENCRYPTED =
+  "SELECT name FROM information_schema.innodb_tablespaces WHERE encryption = 'N' AND name NOT IN ('innodb_system', 'innodb_temporary')";
+
+/** Asserts that the rows exist and that no file contains them in plain text. */
+async function assertEncrypted(instance: LoopbackInstance): Promise<void> {
+  expect(await notesOn(instance)).toEqual(notes);
+  expect(await instance.sql(SELECT_UNENCRYPTED)).toEqual([]);
+  expect(await findFilesContainingText(join(instance.directory, "data"), TEXT)).toEqual([]);
+}
+
+test("a dump of an encrypted cluster loads into both encrypted and unencrypted clusters", async () => {
+  const path = await backUp(encrypted, "dump");
+  const kept = await restoreVolume(encrypted, encrypted, path);
+  expect(kept).toMatchObject(done);
+  expect(await findFilesContainingText(kept.data, TEXT)).toEqual([]);
+  await withRestoredCluster(encrypted, kept.data, assertEncrypted);
+  const opened = await restoreVolume(plain, encrypted, path);
+  expect(opened).toMatchObject(done);
+  await withRestoredCluster(plain, opened.data, async (first) => expect(await notesOn(first)).toEqual(notes));
+});
+
+test("a dump of an unencrypted cluster is encrypted when loaded into an encrypted one", async () => {
+  const { data, ...ended } = await restoreVolume(encrypted, plain, await backUp(plain, "dump"));
+  expect(ended).toMatchObject(done);
+  expect(await findFilesContainingText(data, TEXT)).toEqual([]);
+  await withRestoredCluster(encrypted, data, assertEncrypted);
+});
+
+test("restoring an encrypted physical backup without its key fails and gives the remedy", async () => {
+  const { code, result } = await restoreVolume(plain, encrypted, await backUp(encrypted, "backup"));
+  expect({ code, result }).toEqual({
+    code: 1,
+    result: { error: expect.stringMatching(/data is encrypted at rest\. Set spec.encryption/) },
+  });
+});
+
+test("an unencrypted physical backup is fully encrypted before clients can connect", async () => {
+  await run(
+    plain,
+    "CREATE TABLESPACE together ADD DATAFILE 'together.ibd'",
+    "CREATE TABLE shop.in_it (id INT PRIMARY KEY) TABLESPACE together",
+    "SET SESSION sql_mode=''",
+    "CREATE TABLE shop.old (at DATETIME NOT NULL DEFAULT '0000-00-00 00:00:00')",
+    "INSERT INTO shop.old VALUES ('0000-00-00 00:00:00')",
+    "CREATE DATABASE closed",
+    "CREATE TABLE closed.t (id INT PRIMARY KEY)",
+    "ALTER DATABASE closed READ ONLY = 1",
+  );
+  const { data, ...ended } = await restoreVolume(encrypted, plain, await backUp(plain, "backup"));
+  expect(ended).toMatchObject(done);
+  await withRestoredCluster(encrypted, data, async (first) => {
+    await assertEncrypted(first);
+    expect(
+      await first.sql(
+        "SELECT options FROM information_schema.schemata_extensions WHERE schema_name = 'closed'",
+      ),
+    ).toEqual([{ OPTIONS: "READ ONLY=1" }]);
+  });
+});
+
+test("bootstrap SQL is encrypted even when it specifies ENCRYPTION='N'", async () => {
+  const folder = join(encrypted.directory, "sql");
+  mkdirSync(folder);
+  const dump = [
+    "-- MySQL dump 10.13  Distrib 9.7.4",
+    "CREATE DATABASE `shop` /*!80016 DEFAULT ENCRYPTION='N' */;",
+    "USE `shop`;",
+    "CREATE TABLE `notes` (",
+    "  `id` int PRIMARY KEY, `note` text",
+    ") ENGINE=InnoDB /*!80016 ENCRYPTION='N' */;",
+    `INSERT INTO \`notes\` VALUES (1,'${TEXT}'),(2,' /*!80016 ENCRYPTION=\\'Y\\' */');`,
+  ];
+  writeFileSync(join(folder, "shop.sql"), `${dump.join("\n")}\n`);
+  const data = join(encrypted.directory, "volume-sql");
+  mkdirSync(data);
+  const config: InitJobConfig = {
+    data,
+    options: {},
+    database: TEST_MYSQL_ACCOUNTS.app.database,
+    owner: TEST_MYSQL_ACCOUNTS.app.username,
+    clients,
+    sql: [{ title: "ConfigMap sql", folder }],
+    encryption: buildJobEncryptionConfig(encrypted, "init"),
+    mysqld: [writeMysqldWrapperScript(encrypted.directory, encrypted.install)],
+  };
+  expect(await startBackupJobProcess(encrypted.directory, "init", config).ended).toEqual({
+    code: 0,
+    result: {},
+  });
+  expect(await findFilesContainingText(data, TEXT)).toEqual([]);
+  await withRestoredCluster(encrypted, data, assertEncrypted);
+});
+
+test("a database restored into a running encrypted cluster is encrypted", async () => {
+  const path = await backUp(encrypted, "backup");
+  await run(encrypted, "DELETE FROM shop.notes");
+  const data = join(encrypted.directory, "scratch-databases");
+  const wanted = { store: getStore(encrypted), path, data, ...jobKeys(encrypted, "databases") };
+  const config = {
+    ...prepareRestoreJobConfig(encrypted, wanted),
+    id: "aaaaaaaa",
+    databases: ["shop"],
+    login,
+    clients,
+  };
+  expect(await startBackupJobProcess(encrypted.directory, "databases", config).ended).toMatchObject(done);
+  for (const step of ["take", "accept"]) {
+    const ended = await startBackupJobProcess(encrypted.directory, "exchange", {
+      step,
+      id: "aaaaaaaa",
+      login,
+    }).ended;
+    expect(ended.result).toEqual({ refused: [] });
+  }
+  await assertEncrypted(await encrypted.waitForPrimary());
+});
+
+test("re-enables default encryption on a declared database after it is disabled manually", async () => {
+  await run(encrypted, "ALTER DATABASE shop ENCRYPTION='N'");
+  await waitUntil(
+    "the default",
+    async () => {
+      const [row] = await (await encrypted.waitForPrimary()).sql("SHOW CREATE DATABASE shop");
+      return /DEFAULT ENCRYPTION='Y'/.test(JSON.stringify(row));
+    },
+    120_000,
+  );
+});

@@ -1,0 +1,70 @@
+/** A replica that is stopped mid-transaction must shut down cleanly and lose no data. */
+import type { Connection } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { waitUntil } from "../../../kit/waits";
+import { startFirstTerm, type LabFollowAction } from "../../firstTerm";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { TruncatingRelay } from "../../truncatingRelay";
+
+let lab: MysqldLab;
+let a: LabMember;
+let b: LabMember;
+let wire: TruncatingRelay;
+let app: Connection;
+let toFollow: LabFollowAction;
+
+beforeAll(async () => {
+  lab = await MysqldLab.open();
+  a = await (await lab.member(1, { graceMs: 600_000 })).fromTemplate();
+  b = await (await lab.member(2)).fromTemplate();
+  wire = await TruncatingRelay.open({ to: a, from: b.host });
+  lab.detours.set(a.id, wire.address);
+  toFollow = await startFirstTerm(a, [b]);
+  await a.run(1, { verb: "setAcks", k: 0 });
+  app = await a.connect(LAB_SECRETS.app);
+  await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v TEXT)");
+  await waitForCatchUp();
+});
+afterAll(async () => {
+  wire.close();
+  await lab.close();
+});
+
+const waitForCatchUp = () =>
+  waitUntil("the replica to catch up", async () => (await b.executed()) === (await a.executed()));
+const waitForRow = (what: string, sql: string) => waitUntil(what, async () => (await b.sql(sql)).length > 0);
+
+async function expectCleanRestart(): Promise<void> {
+  const pid = await b.pid();
+  await b.mysql.stop({ clean: true, limitMs: 50_000 });
+  const end = () => b.logged.find((line) => line.includes(`mysqld ${pid} exited`));
+  await waitUntil("mysqld to exit", () => end() !== undefined);
+  expect(end()).toContain("code 0");
+  wire.allow(Infinity);
+  await b.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await b.run(1, toFollow);
+  await waitForCatchUp();
+  expect(await b.sql("CHECKSUM TABLE app.big")).toEqual(await a.sql("CHECKSUM TABLE app.big"));
+}
+
+test("a replica shuts down cleanly without waiting a minute for a partially received transaction", async () => {
+  wire.allow(3_000_000); // The transaction is about 6 MB.
+  await app.query(
+    "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) SELECT i, REPEAT('x', 6000) FROM n",
+  );
+  await waitForRow(
+    "a worker to apply part of the transaction",
+    "SELECT 1 FROM performance_schema.data_locks WHERE object_name = 'big'",
+  );
+  await expectCleanRestart();
+});
+
+test("a replica shuts down cleanly while its applier is waiting for handler commit", async () => {
+  await b.sql("SET GLOBAL binlog_group_commit_sync_delay=1000000");
+  for (const id of [-1, -2, -3]) await app.query("INSERT INTO app.big VALUES (?, '')", [id]);
+  await waitForRow(
+    "a worker commits",
+    "SELECT 1 FROM performance_schema.processlist WHERE state = 'waiting for handler commit'",
+  );
+  await expectCleanRestart();
+});

@@ -1,0 +1,96 @@
+/**
+ * The unmodified examples from docs/drivers.md, and clients for two more libraries, write through a crash, a
+ * switchover and a freeze of the primary. None may lose an acknowledged row, exit or stall for long.
+ */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { buildConnectionSecretValues } from "../../../../capabilities/accounts/users/connection";
+import { buildAppSecretValues } from "../../../../capabilities/accounts/credentials/secrets";
+import { findLongestWriteGap, type WriteLogEntry } from "../../../kit/clients/outage";
+import { startLoopbackTarget } from "../../../kit/applications/loopback";
+import { APPLICATION_FAULTS, type ApplicationTestCluster } from "../../../kit/applications/target";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { sleep } from "../../../kit/waits";
+import { DriverSuite, SELECT_DRIVER_ROWS, CREATE_DRIVER_TABLES } from "../../drivers";
+
+/** The host name in the Secrets under test. */
+const SERVICE = "shop.retail.svc.cluster.local";
+const SETTLE_MS = 3_000;
+
+let target: ApplicationTestCluster;
+let drivers: DriverSuite;
+
+beforeAll(async () => {
+  drivers = await DriverSuite.of("drivers");
+  await drivers.prepare();
+  target = await startLoopbackTarget({
+    ...RELAXED_FAILOVER_TIMING,
+    net: 173,
+    config: { require_secure_transport: "ON" },
+  });
+  for (const table of CREATE_DRIVER_TABLES) await target.query(table);
+  await drivers.start(target.login, { hosts: [SERVICE] });
+});
+afterAll(async () => {
+  drivers.stop();
+  await target.close();
+});
+
+/** Allows for the 5 s read timeout, the 1 s connect timeout and a slow machine. */
+const MAX_STALL_MS = 15_000;
+
+test("the unmodified jdbc-url of each Secret uses TLS with every JDBC driver", async () => {
+  const { username, password, database, port, ca } = target.login;
+  const place = { host: SERVICE, port, replicasHost: SERVICE };
+  const application = buildAppSecretValues(place, { username, password, database }, ca)["jdbc-url"] ?? "";
+  const cluster = { name: "shop", namespace: "retail", domain: "cluster.local" };
+  const ofUser = buildConnectionSecretValues({
+    username,
+    password,
+    database,
+    cluster,
+    host: SERVICE,
+    port,
+    authority: ca,
+  })["jdbc-url"];
+  const trusting = ["trustStore=/tmp/shop.p12", "trustStorePassword=changeit"];
+  const known = trusting.map((one) => `-Djavax.net.ssl.${one}`);
+  for (const driver of ["/tmp/mysql.jar", "/tmp/mariadb.jar", "/usr/share/java/mariadb-java-client.jar"]) {
+    const program = ["-cp", driver, "/tmp/Address.java"];
+    expect(await drivers.java(["java", ...known, ...program, application, username, password])).toMatch(
+      /^TLS_/m,
+    );
+    expect(await drivers.java(["java", ...program, ofUser ?? ""])).toMatch(/^TLS_/m);
+  }
+});
+
+test.each(APPLICATION_FAULTS)("every driver resumes writing after the fault: %s", async (fault) => {
+  await target.waitUntilHealthy();
+  await sleep(SETTLE_MS);
+  const from = Date.now();
+  const undo = await target.inject(fault);
+  await undo();
+  await target.waitUntilHealthy();
+  await sleep(SETTLE_MS);
+  for (const { name, lines, gaveUp } of drivers.writers) {
+    expect(gaveUp).toBeUndefined();
+    const entries = lines.map(({ at, n = 0 }): WriteLogEntry => ({
+      writer: 0,
+      seq: n,
+      at,
+      outcome: n > 0 ? "ok" : "unknown",
+    }));
+    const silence = findLongestWriteGap(entries, { from, to: Date.now() });
+    const errors = new Set(
+      lines.flatMap(({ at, error }) => (at >= from && error !== undefined ? [error] : [])),
+    );
+    console.log(`${fault}, ${name}: ${silence?.ms} ms; ${[...errors].join("; ")}`);
+    expect(silence?.ms, name).toBeLessThan(MAX_STALL_MS);
+  }
+});
+
+test("every row acknowledged to a driver exists and was written over TLS", async () => {
+  drivers.stop();
+  expect(await target.query("SELECT @@require_secure_transport only")).toEqual([{ only: 1 }]);
+  const there = new Set((await target.query(SELECT_DRIVER_ROWS)).map(({ id }) => String(id)));
+  expect(drivers.acknowledged().filter((row) => !there.has(row))).toEqual([]);
+});

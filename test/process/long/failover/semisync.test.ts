@@ -1,0 +1,182 @@
+/**
+ * Tests semi-synchronous replication and stopping a writable mysqld (protocol.md, Acknowledgements). The
+ * fencing tests that run in CI are in test/process/failover/fencing.test.ts.
+ */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { RaftEvent } from "../../../../agent/raft/types";
+import {
+  MYSQLD_BOOT_TIMEOUT_MS,
+  LAB_CLUSTER_ID,
+  MysqldLab,
+  LAB_SECRETS,
+  type LabMember,
+} from "../../mysqldLab";
+import { sleep, waitUntil } from "../../../kit/waits";
+import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../semiSyncPair";
+
+let lab: MysqldLab;
+let pair: SemiSyncPair;
+let a: LabMember;
+let b: LabMember;
+
+beforeEach(async () => {
+  lab = await MysqldLab.open();
+  pair = await startSemiSyncPair(lab);
+  ({ leader: a, replica: b } = pair);
+}, 300_000);
+afterEach(() => lab.close());
+
+test("a fenced mysqld shuts down cleanly when its pod terminates", async () => {
+  await a.run(2, { verb: "fence" });
+  await a.mysql.watchdog(false); // The Raft core disarms the watchdog in the same way.
+  await a.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
+  await waitUntil("mysqld to exit", () => a.logged.some((line) => /mysqld \d+ exited: /.test(line)));
+  expect(a.logged.join("\n")).toMatch(/mysqld \d+ exited: code 0/);
+});
+
+test("I2: a writable mysqld is never stopped with SIGTERM, which would acknowledge waiting commits", async () => {
+  const { answers, done } = await startBlockedCommits(pair, [
+    await a.connect(LAB_SECRETS.app),
+    await a.connect(LAB_SECRETS.app),
+  ]);
+  await a.mysql.stop({ clean: true, limitMs: 5_000 });
+  await done;
+  expect(answers).toEqual(["error", "error"]);
+});
+
+test("I5: a primary does not become writable while semi-sync is disabled", async () => {
+  await a.run(2, { verb: "fence" });
+  await a.run(2, { verb: "arm", k: 1 });
+  await a.sql("SET GLOBAL rpl_semi_sync_source_enabled=OFF");
+  const end = await a.tryRun(2, { verb: "open" });
+  expect(end).toMatchObject({ type: "failed", reason: expect.stringContaining("semi-sync is off") });
+  expect(await a.sql("SELECT @@read_only ro, @@offline_mode offline")).toEqual([{ ro: 1, offline: 1 }]);
+});
+
+test("a nudge transaction releases a commit whose acknowledgement was lost", async () => {
+  // The replica keeps the transaction, but its acknowledgement is lost with the connection (mysql.md, Lost
+  // acknowledgements).
+  const client = await a.connect(LAB_SECRETS.app);
+  await b.run(1, { verb: "stopReceiver" });
+  let answered = false;
+  const commit = client.query("INSERT INTO app.t VALUES (1)").then(() => (answered = true));
+  await sleep(200);
+  expect(answered).toBe(false);
+  // Receive the transaction with semi-sync off and then enable it, so its position is never acknowledged.
+  await b.run(1, { ...pair.toFollow, acknowledge: false });
+  await waitUntil("b has it", async () => (await b.sql("SELECT id FROM app.t")).length === 1);
+  expect(answered).toBe(false);
+  const started = performance.now();
+  await b.run(1, pair.toFollow);
+  await commit; // This primary has no write probe, so only the nudge can release the commit.
+  console.log(`nudged after ${Math.round(performance.now() - started)} ms`);
+});
+
+test("I7: the watchdog kills mysqld when the agent's heartbeat expires, and not earlier", async () => {
+  lab = await openWatchdogLab();
+  const from = a.events.length;
+  a.mysql.beat(performance.now() + 3_000);
+  await a.mysql.watchdog(true);
+  await sleep(500);
+  const lastUntil = performance.now() + 3_000;
+  a.mysql.beat(lastUntil);
+  await a.exited(from);
+  expect(performance.now()).toBeGreaterThanOrEqual(lastUntil);
+  expect(a.logged.join("\n")).toMatch(/watchdog: killing mysqld/);
+});
+
+/**
+ * Replaces the lab with one fenced member whose supervisor has a short grace period, so only heartbeats keep
+ * it alive.
+ */
+async function openWatchdogLab(): Promise<MysqldLab> {
+  await lab.close();
+  const fresh = await MysqldLab.open();
+  a = await (await fresh.member(1, { graceMs: 100 })).fromTemplate();
+  await a.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  return fresh;
+}
+
+test("a superseded action fails, as do later actions of its term", async () => {
+  await b.run(1, { verb: "stopReceiver" });
+  const ending = a.tryRun(1, { verb: "mark", to: b.id, marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000001` });
+  await waitUntil("the mark waits", async () =>
+    (await a.sql("SHOW PROCESSLIST")).some((row) => /semi-sync ACK/.test(String(row["State"]))),
+  );
+  a.mysql.supersede(2);
+  expect(await ending).toMatchObject({
+    type: "failed",
+    verb: "mark",
+    reason: expect.stringMatching(/superseded/),
+  });
+  expect(await a.tryRun(1, { verb: "open" })).toMatchObject({ type: "failed", verb: "open" });
+});
+
+test("an unexpected receiver stop is reported once", async () => {
+  const from = b.events.length;
+  await b.sql("STOP REPLICA IO_THREAD"); // Bypasses the agent.
+  const lost = (): unknown[] => b.events.slice(from).filter(({ type }) => type === "receiverLost");
+  await waitUntil("receiverLost", () => lost().length > 0);
+  await sleep(600);
+  expect(lost()).toEqual([{ type: "receiverLost", term: 1, purged: false }]);
+});
+
+test("reports receiverLost when the primary has purged transactions that the replica needs", async () => {
+  await b.run(1, { verb: "stopReceiver" });
+  await a.run(1, { verb: "arm", k: 0 }); // So that a can write alone here.
+  // A dump thread exits only when a write fails. Until then its file is in use and PURGE only warns.
+  await waitUntil("the end of the dump to b", async () => {
+    const list = await a.sql("SHOW PROCESSLIST");
+    return !list.some((row) => /Dump/.test(String(row["Command"])));
+  });
+  await a.sql("INSERT INTO app.t VALUES (50)");
+  await a.sql("FLUSH BINARY LOGS");
+  const files = async () => (await a.sql("SHOW BINARY LOGS")).map((row) => String(row["Log_name"]));
+  const [last] = (await files()).slice(-1);
+  await waitUntil("the purge", async () => {
+    await a.sql(`PURGE BINARY LOGS TO '${last}'`);
+    return (await files()).length === 1;
+  });
+  const from = b.events.length;
+  b.mysql.start(1, pair.toFollow);
+  // Ignore `followed`, because the receiver connects before the primary rejects its request.
+  const ends = ["diverged", "receiverLost", "failed"];
+  const is = (event: RaftEvent): event is RaftEvent => ends.includes(event.type);
+  expect(await b.event("the end of follow", is, { from })).toEqual({
+    type: "receiverLost",
+    term: 1,
+    purged: true,
+  });
+});
+
+test("commits that wait too long are reported as stalled", async () => {
+  const from = a.events.length; // A busy machine may have stalled before.
+  const listStalledEvents = () => a.events.slice(from).filter(({ type }) => type === "stalled");
+  const { done } = await startBlockedCommits(pair, [await a.connect(LAB_SECRETS.app)]);
+  await waitUntil("stalled", () => listStalledEvents().length > 0);
+  expect(listStalledEvents()).toEqual([{ type: "stalled", term: 1 }]);
+  await a.run(2, { verb: "fence" });
+  await done;
+});
+
+test("quiesce disconnects clients and waits for pending commits", async () => {
+  const client = await a.connect(LAB_SECRETS.app);
+  const { answers, done } = await startBlockedCommits(pair, [client]);
+  const from = a.events.length;
+  const quiesced = a.run(1, { verb: "quiesce" });
+  await done;
+  expect(answers).toEqual(["error"]); // Disconnected, although the commit may still succeed.
+  await sleep(300);
+  expect(a.events.slice(from).some(({ type }) => type === "quiesced")).toBe(false);
+  await b.run(1, pair.toFollow);
+  expect(await quiesced).toMatchObject({ type: "quiesced", executed: await a.executed() });
+});
+
+test("a restarted agent reattaches to the running mysqld", async () => {
+  const pid = await a.pid();
+  await a.attach();
+  expect(await a.mysql.inspect()).toEqual({ mysqld: "running", writable: true, unsafeData: false });
+  expect(await a.pid()).toBe(pid);
+  expect(await a.run(2, { verb: "startMysqld" })).toMatchObject({ type: "mysqldReady" });
+  expect(await a.pid()).toBe(pid);
+});

@@ -1,0 +1,52 @@
+/**
+ * Tests how a switchover target handles the dump threads of replicas that were repointed to it in advance.
+ */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { getReplicationAccount } from "../../../../agent/mysqld/sql";
+import { startFirstTerm, type LabFollowAction } from "../../firstTerm";
+import { LAB_CLUSTER_ID, MysqldLab, LONG_FENCE_TIMEOUTS, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+
+let lab: MysqldLab;
+let leader: LabMember;
+let successor: LabMember;
+let third: LabMember;
+let toFollow: LabFollowAction;
+
+beforeEach(async () => {
+  lab = await MysqldLab.open();
+  const member = async (number: number) =>
+    (await lab.member(number, { graceMs: 600_000, limits: LONG_FENCE_TIMEOUTS })).fromTemplate();
+  [leader, successor, third] = [await member(1), await member(2), await member(3)];
+  toFollow = await startFirstTerm(leader, [successor, third]);
+  await leader.run(1, { verb: "quiesce" });
+  await leader.run(1, { verb: "fence" });
+  await successor.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${await leader.executed()}')`);
+  successor.mysql.expectReceivers();
+  await third.run(1, { ...toFollow, via: successor.id });
+  await expect.poll(dumpThreads, { timeout: 20_000 }).toHaveLength(1);
+}, 300_000);
+afterEach(() => lab.close());
+
+const dumpThreads = () =>
+  successor.sql(`SELECT id FROM performance_schema.processlist
+    WHERE user = '${getReplicationAccount(LAB_SECRETS).username}' AND command IN ('Binlog Dump GTID', 'Killed')`);
+
+test("kills dump threads from a cancelled switchover before enabling semi-sync", async () => {
+  await successor.run(2, { verb: "stopReceiver" });
+  await third.run(2, { verb: "stopReceiver" });
+  await successor.run(2, { verb: "drain" });
+  expect(await dumpThreads()).toEqual([]);
+  await successor.run(2, { verb: "arm", k: 1 });
+  const elected = { leaderUuid: await successor.uuid(), electedSet: await successor.executed() };
+  await third.run(2, { ...toFollow, ...elected, leader: successor.id });
+  await successor.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+});
+
+test("keeps the dump threads when the switchover completes", async () => {
+  const before = await dumpThreads();
+  await successor.run(2, { verb: "stopReceiver", awaits: await leader.executed() });
+  await successor.run(2, { verb: "drain" });
+  await successor.run(2, { verb: "arm", k: 1 });
+  await successor.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+  expect(await dumpThreads()).toEqual(before);
+});

@@ -1,0 +1,138 @@
+/** The status of a cluster that replicates from a real MySQL 8.0, while its applier or its source fails. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { connectToMysqld } from "../../../../agent/mysqld/connect";
+import { EXTERNAL_SERVER_ID } from "../../../../api/wire/externalServer";
+import type { SiteReplicationStatus } from "../../../../api/wire/site";
+import type { BackupJobProcess } from "../../../kit/process/backupJob";
+import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
+import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { startReplicationLinkProcess } from "../../../kit/process/siteLink";
+import { sleep, waitUntil } from "../../../kit/waits";
+import { ExternalTestServer } from "../../externalServer";
+
+const PORTS = { source: 29_581, link: 29_582 };
+const LIMIT_MS = 180_000;
+const FAILED_GTID = "aaaaaaaa-0000-4000-8000-000000000001:1";
+
+const directory = mkdtempSync(join(tmpdir(), "replica-status-"));
+let source: ExternalTestServer;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let link: BackupJobProcess;
+
+async function waitForStatus(what: string, holds: (status: SiteReplicationStatus) => boolean): Promise<void> {
+  const check = async (): Promise<boolean> => {
+    const { site } = await primary.status();
+    if (!site || !holds(site)) throw new Error(JSON.stringify(site));
+    return true;
+  };
+  await waitUntil(what, check, LIMIT_MS);
+}
+
+/** Samples the status for long enough to span several retries of the channel. */
+async function sampleStatus(): Promise<(SiteReplicationStatus | undefined)[]> {
+  const samples = [];
+  for (; samples.length < 50; await sleep(200)) samples.push((await primary.status()).site);
+  return samples;
+}
+
+async function changeReplicaOnly(statement: string): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+  const connection = await connectToMysqld({
+    socketPath: join(primary.directory, "run/mysqld.sock"),
+    user,
+    password,
+  });
+  try {
+    await connection.query("SET sql_log_bin=0");
+    await connection.query(statement);
+  } finally {
+    connection.destroy();
+  }
+}
+
+beforeAll(async () => {
+  const site = { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: PORTS.link, begins: true };
+  cluster = await LoopbackCluster.start({ members: 1, net: 146, site, ...RELAXED_FAILOVER_TIMING });
+  source = await ExternalTestServer.start("8.0", {
+    directory: join(directory, "source"),
+    port: PORTS.source,
+  });
+  await source.run([
+    "CREATE USER mover IDENTIFIED BY 'Mover-1'",
+    "GRANT ALL ON *.* TO mover",
+    "SET GLOBAL enforce_gtid_consistency=ON",
+    ...["OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"].map((mode) => `SET GLOBAL gtid_mode=${mode}`),
+    "RESET MASTER",
+    "CREATE DATABASE shop",
+    "CREATE TABLE shop.cards (number VARCHAR(30) PRIMARY KEY)",
+  ]);
+  const account = join(directory, "account");
+  mkdirSync(account);
+  writeFileSync(join(account, "username"), "mover");
+  writeFileSync(join(account, "password"), "Mover-1");
+  link = startReplicationLinkProcess(cluster, PORTS.link, {
+    outside: { endpoints: [{ host: "127.0.0.1", port: PORTS.source }], account, verify: "none" },
+    destination: {
+      series: TESTED_MYSQL_SERIES,
+      lowerCaseTableNames: "0",
+      owner: TEST_MYSQL_ACCOUNTS.app.username,
+    },
+  });
+  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS, ready: 1 });
+  await waitUntil("the table", () => primary.sql("TABLE shop.cards").then(() => true), LIMIT_MS);
+  await waitForStatus("replication", ({ isCurrent }) => isCurrent === true);
+}, 600_000);
+
+afterAll(async () => {
+  link?.child.kill("SIGKILL");
+  await cluster?.close();
+  await source?.close();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+test("reports the worker's error, without row data, until the failed transaction is executed", async () => {
+  await changeReplicaOnly("INSERT INTO shop.cards VALUES ('secret')");
+  await source.run([
+    `SET gtid_next='${FAILED_GTID}'`,
+    "INSERT INTO shop.cards VALUES ('secret')",
+    "SET gtid_next=AUTOMATIC",
+    "INSERT INTO shop.cards VALUES ('later')",
+  ]);
+  await waitForStatus("the error", ({ problem }) => problem !== undefined);
+  const samples = await sampleStatus();
+  expect(samples.filter((status) => status?.isCurrent !== false || status.lagMs === 0)).toEqual([]);
+  expect([...new Set(samples.map((status) => status?.problem))]).toEqual([
+    `transaction ${FAILED_GTID} failed with error 1062 (ER_DUP_ENTRY) on table shop.cards`,
+  ]);
+  expect(samples.at(-1)).toMatchObject({
+    hasApplierError: true,
+    missingGtids: expect.stringContaining(FAILED_GTID),
+  });
+
+  await changeReplicaOnly("DELETE FROM shop.cards WHERE number = 'secret'");
+  await waitForStatus("recovery", ({ isCurrent, problem }) => isCurrent === true && problem === undefined);
+  await waitUntil("both rows", async () => (await primary.sql("TABLE shop.cards")).length === 2);
+});
+
+test("names the cause of a failed DDL statement", async () => {
+  await changeReplicaOnly("ALTER TABLE shop.cards ADD note INT");
+  await source.run(["ALTER TABLE shop.cards ADD note CHAR(9) DEFAULT 'secret'"]);
+  await waitForStatus("the error", ({ problem }) => problem !== undefined);
+  expect((await primary.status()).site?.problem).toMatch(
+    /error 1060 \(ER_DUP_FIELDNAME\) in ALTER TABLE: Duplicate column name 'note'$/,
+  );
+  await changeReplicaOnly("ALTER TABLE shop.cards DROP note");
+  await waitForStatus("recovery", ({ isCurrent }) => isCurrent === true);
+});
+
+test("is not current while the link is up and the source is down", async () => {
+  await source.close();
+  await waitForStatus("the error", ({ problem }) => problem !== undefined);
+  for (const status of await sampleStatus())
+    expect(status).toMatchObject({ isCurrent: false, problem: expect.any(String) });
+});

@@ -1,0 +1,139 @@
+/**
+ * The slow and general logs of a real mysqld are printed without values or agent statements, and are rotated.
+ */
+import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { QueryLogLine } from "../../../../agent/logs/logLine";
+import { QueryLogWatcher } from "../../../../agent/logs/watch";
+import { silentLog } from "../../../../agent/log";
+import type { LogOutputSettings } from "../../../../api/wire/intent";
+import { waitUntil } from "../../../kit/waits";
+import { startFirstTerm } from "../../firstTerm";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+
+let lab: MysqldLab;
+let a: LabMember;
+let watch: QueryLogWatcher;
+let wanted: LogOutputSettings = {};
+const printed: QueryLogLine[] = [];
+const folder = mkdtempSync(join(tmpdir(), "logs-"));
+
+beforeAll(async () => {
+  lab = await MysqldLab.open();
+  a = await (await lab.member(1, { graceMs: 600_000, limits: { readOnlyMs: 20_000 } })).fromTemplate();
+  await startFirstTerm(a, [await (await lab.member(2)).fromTemplate()]);
+  watch = new QueryLogWatcher(
+    {
+      wanted: () => wanted,
+      mysqld: a.mysql.about,
+      often: a.mysql.often,
+      ownUsers: () => a.mysql.listOwnUsers(),
+      isExcludedLogin: (thread, user) => a.mysql.isExcludedLogin(thread, user),
+      print: (line) => void printed.push(line),
+      about: { cluster: "shop", instance: "shop-0" },
+      file: join(folder, "logs.json"),
+      log: silentLog,
+    },
+    { everyMs: 50, askMs: 0, fileBytes: 20_000, entries: 100 },
+  );
+}, 300_000);
+afterAll(async () => {
+  rmSync(folder, { recursive: true, force: true });
+  await lab.close();
+});
+
+async function run(...statements: string[]): Promise<void> {
+  const client = await a.connect(LAB_SECRETS.root, true);
+  try {
+    for (const statement of statements) await client.query(statement);
+  } finally {
+    client.destroy();
+  }
+}
+
+async function waitForLogLine(what: string, matches: (line: QueryLogLine) => boolean): Promise<QueryLogLine> {
+  await waitUntil(what, async () => {
+    await watch.poll();
+    return printed.some(matches);
+  });
+  return printed.find(matches) as QueryLogLine;
+}
+
+test("prints a slow statement without its values and with MySQL's digest", async () => {
+  wanted = { slow: true };
+  a.mysql.applyOnlineConfig({ slow_query_log: "ON", long_query_time: "0.05" });
+  await watch.poll();
+  await run("SET SESSION long_query_time = 0.05", "SELECT SLEEP(0.1), 'geheim\n# Time: now'");
+  const line = await waitForLogLine("the slow statement", ({ statement = "" }) =>
+    statement.includes("SLEEP"),
+  );
+  expect(line).toMatchObject({ log: "slow", cluster: "shop", instance: "shop-0", user: "root", rowsSent: 1 });
+  expect(line.statement).toBe("SELECT `SLEEP` (?) , ?");
+  const [row] =
+    (
+      await a.mysql.about.runBatch(
+        [
+          `SELECT DIGEST d FROM performance_schema.events_statements_summary_by_digest WHERE DIGEST = '${line.digest}'`,
+        ],
+        5_000,
+      )
+    )[0] ?? [];
+  expect(row?.["d"]).toBe(line.digest);
+  expect(line.seconds).toBeGreaterThan(0.09);
+});
+
+test("audits logins, rejected logins and changes, but not the agent's activity", async () => {
+  wanted = { audit: true };
+  a.mysql.applyOnlineConfig({ general_log: "ON" });
+  await waitUntil("the general log", async () => {
+    const [rows] = await a.mysql.about.runBatch(["SELECT @@global.general_log g"], 5_000);
+    return Number(rows?.[0]?.["g"]) === 1;
+  });
+  await watch.poll();
+  await run("SELECT 'no news'", "CREATE DATABASE audited", "CREATE USER u IDENTIFIED BY 'geheim'");
+  await run("USE audited", "CREATE TABLE alone (id INT PRIMARY KEY DEFAULT 5)");
+  await waitForLogLine("the table", ({ statement = "" }) => statement.startsWith("CREATE TABLE `alone`"));
+  await a.connect({ ...LAB_SECRETS.root, password: "wrong" }, true).catch(() => undefined);
+  await waitForLogLine("the refusal", ({ msg = "" }) => msg.includes("Access denied"));
+  await waitForLogLine("the database", ({ statement = "" }) => /CREATE SCHEMA/i.test(statement));
+  await waitForLogLine("the account", ({ statement = "" }) => /CREATE USER/i.test(statement));
+  const audited = printed.filter(({ log }) => log === "audit");
+  expect(JSON.stringify(audited)).not.toMatch(/geheim|no news/);
+  const own = await a.mysql.listOwnUsers();
+  expect(audited.filter(({ user = "" }) => own.includes(user))).toEqual([]);
+  expect(audited.find(({ statement = "" }) => /CREATE SCHEMA/i.test(statement))?.user).toBe("root");
+});
+
+test("a session that imitates Porpoise's login in a string is still audited under its own name", async () => {
+  const [own] = await a.mysql.listOwnUsers();
+  const client = await a.connect(LAB_SECRETS.root, true);
+  const head = `${new Date().toISOString()}\t${client.threadId}`;
+  await client.query(`SELECT '\n${head} Quit\t\n${head} Connect\t${own}@localhost on  using Socket\n'`);
+  await client.query("DROP TABLE\r\naudited.alone");
+  await client.end();
+  const line = await waitForLogLine("the DROP", ({ statement = "" }) => statement.startsWith("DROP TABLE"));
+  expect(line).toMatchObject({ log: "audit", user: "root" });
+});
+
+test("rotates a log even if it is not printed, and deletes a rotated log after printing it", async () => {
+  const [rows] = await a.mysql.about.runBatch(["SELECT @@global.general_log_file f"], 5_000);
+  const path = String(rows?.[0]?.["f"]);
+  wanted = {};
+  await run(...Array.from({ length: 300 }, (_, i) => `SELECT ${i}, '${"x".repeat(100)}'`));
+  await watch.poll();
+  expect(statSync(path).size).toBeLessThan(20_000);
+  expect(existsSync(`${path}.1`)).toBe(true);
+  wanted = { general: true };
+  await watch.poll();
+  await run("SELECT 'before the cut'", ...Array.from({ length: 200 }, () => `SELECT '${"x".repeat(200)}'`));
+  await watch.poll(); // Reads the log, then rotates it.
+  await run("SELECT 1, 2, 3");
+  await waitForLogLine("the statement after the rotation", ({ statement }) => statement === "SELECT ?, ...");
+  await waitUntil("the rotated file to be deleted", async () => {
+    await watch.poll();
+    return !existsSync(`${path}.1`);
+  });
+  expect(printed.some(({ msg = "" }) => /omitted \d+ log entr(y|ies)/.test(msg))).toBe(true);
+});

@@ -1,0 +1,172 @@
+/**
+ * Tests `spec.proxy.type: haproxy` with real members, Debian's HAProxy and the proxy sidecar. Compares
+ * proxied and direct writers during the same faults.
+ */
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createConnection } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { PROXY_PORTS } from "../../../../api/wire/proxy";
+import { bundlePodPrograms } from "../../../../scripts/images/bundle";
+import { TestProcessGroup } from "../../../kit/monitoring/processes";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LOOPBACK_PORTS,
+  type LoopbackCluster,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import { HAPROXY_PACKAGES } from "../../../kit/proxy/packages";
+import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../../kit/proxy/processes";
+import { waitUntil } from "../../../kit/waits";
+import { connectToEndpoint, identifyRoutedMember as memberBehind } from "../../proxyBackend";
+import { listProxyPortNames } from "../../proxyClients";
+import { ReconnectingWriters, type ClientEndpoint } from "../../reconnectingWriters";
+import {
+  PROXY_TEST_CLUSTER_ID,
+  expectProxyClientsFailOver,
+  waitForNextPrimary,
+  waitForWritableCluster,
+  PROXY_TEST_TIMEOUT_MS,
+  startProxyTestCluster,
+} from "../../proxyScenarios";
+
+const ROUNDS = Number(process.env["ROUNDS"] ?? 5);
+
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let started: TestProcessGroup;
+let pod: LoopbackProxyPod;
+
+const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port });
+const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
+
+const identifyBackend = (port: number): Promise<string> => memberBehind(cluster, proxyAddress(port));
+
+beforeAll(async () => {
+  await HAPROXY_PACKAGES.install();
+  await bundlePodPrograms();
+  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-haproxy-")));
+}, PROXY_TEST_TIMEOUT_MS);
+afterAll(async () => {
+  await started.close();
+  await cluster?.close();
+  if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+});
+
+test(
+  "HAProxy starts before MySQL and routes to the first primary automatically",
+  async () => {
+    const hosts = Array.from({ length: 3 }, (_, at) => `127.0.61.${at + 1}`);
+    const intent = { clusterId: PROXY_TEST_CLUSTER_ID } as LoopbackCluster["intent"];
+    pod = await startProxyPod(started, { hosts: {}, intent }, { host: "127.0.61.100", hosts });
+    await waitForProxyReady(pod);
+    cluster = await startProxyTestCluster(61);
+    primary = await waitForWritableCluster(cluster);
+    expect(await identifyBackend(PROXY_PORTS.write)).toBe(primary.name);
+  },
+  2 * PROXY_TEST_TIMEOUT_MS,
+);
+
+test("HAProxy balances read connections across the replicas", async () => {
+  await waitUntil("both replicas to receive reads", async () => {
+    const names = new Set([await identifyBackend(PROXY_PORTS.read), await identifyBackend(PROXY_PORTS.read)]);
+    return names.size === 2 && !names.has(primary.name);
+  });
+});
+
+test("HAProxy accepts the PROXY protocol on its dedicated port", async () => {
+  const connection = await createConnection({
+    user,
+    password,
+    database,
+    stream: await ReconnectingWriters.openProxyProtocolSocket(proxyAddress(PROXY_PORTS.announced)),
+  });
+  expect(await connection.query("SELECT 1 AS one").then(([rows]) => rows)).toEqual([{ one: 1 }]);
+  connection.destroy();
+});
+
+test("HAProxy routes to the primary after either it or its sidecar restarts", async () => {
+  const connection = await connectToEndpoint(proxyAddress(PROXY_PORTS.write));
+  pod.guide.kill("SIGKILL");
+  expect(await identifyBackend(PROXY_PORTS.write)).toBe(primary.name);
+  pod.startGuide();
+  await waitForProxyReady(pod);
+  expect(await connection.query("SELECT 1 AS one").then(([rows]) => rows)).toEqual([{ one: 1 }]);
+  connection.destroy();
+  pod.haproxy.kill("SIGKILL");
+  await waitUntil("HAProxy is gone", async () => !(await pod.isReady()));
+  pod.startHaproxy();
+  await waitUntil("HAProxy to route to the primary again", async () => {
+    const name = await identifyBackend(PROXY_PORTS.write).catch(() => undefined);
+    return name === primary.name;
+  });
+});
+
+/** Measures the write downtime of direct and proxied clients during the same fault. */
+async function compareWriteGaps(what: string, cause: () => Promise<void>): Promise<void> {
+  const gaps: { direct: number; proxy: number }[] = [];
+  for (let round = 0; round < ROUNDS; round += 1) {
+    primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
+    const { term } = await primary.status();
+    const direct = new ReconnectingWriters(async () => ({
+      host: (await cluster.endpoint())?.ip ?? primary.host,
+      port: LOOPBACK_PORTS.mysql,
+    }));
+    const proxied = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
+    await Promise.all([direct.waitForFirstCommits(), proxied.waitForFirstCommits()]);
+    await cause();
+    await waitForNextPrimary(cluster, term);
+    await Promise.all([direct.waitForCommits(20), proxied.waitForCommits(20)]);
+    const [one, other] = await Promise.all([direct.stop(), proxied.stop()]);
+    gaps.push({ direct: one.gapMs, proxy: other.gapMs });
+    console.log(what, { direct: one, proxy: other });
+    expect(other.misled).toBe(0);
+  }
+  const median = (of: "direct" | "proxy"): number =>
+    gaps.map((gap) => gap[of]).sort((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 0;
+  console.log(`${what}: write gap in ms, median of ${ROUNDS}`, {
+    direct: median("direct"),
+    proxy: median("proxy"),
+  });
+}
+
+test(
+  "HAProxy misroutes no write when the primary's mysqld is killed",
+  () => compareWriteGaps("SIGKILL", async () => void process.kill(await primary.mysqldPid(), "SIGKILL")),
+  2 * PROXY_TEST_TIMEOUT_MS,
+);
+
+test(
+  "HAProxy misroutes no write during a switchover",
+  () =>
+    compareWriteGaps("switchover", async () => {
+      const answer = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
+      expect(answer.status).toBe(200);
+    }),
+  2 * PROXY_TEST_TIMEOUT_MS,
+);
+
+test(
+  "HAProxy leaves none of 337 connections per port on the wrong member after a failover",
+  () => expectProxyClientsFailOver(cluster, pod.host, listProxyPortNames("haproxy")),
+  2 * PROXY_TEST_TIMEOUT_MS,
+);
+
+test("HAProxy disconnects clients gradually during shutdown", async () => {
+  const all = await Promise.all(
+    Array.from({ length: 20 }, () => connectToEndpoint(proxyAddress(PROXY_PORTS.write))),
+  );
+  const gone: number[] = [];
+  for (const connection of all) connection.on("error", () => gone.push(performance.now()));
+  const ended = new Promise((resolve) => pod.guide.once("exit", resolve));
+  const answered = fetch(`http://${pod.host}:${PROXY_PORTS.guide}/ended`).then(({ status }) => status);
+  pod.guide.kill("SIGTERM");
+  expect(await answered).toBe(200);
+  await ended;
+  await waitUntil("all are gone", async () => gone.length === all.length);
+  expect(Math.max(...gone) - Math.min(...gone)).toBeGreaterThan(3_000);
+  const log = await readFile(join(started.directory, `haproxy-${pod.host}.log`), "utf8");
+  // On a busy machine both replicas can lag briefly.
+  expect(log.replaceAll(/.*backend 'read' has no server available.*/g, "")).not.toMatch(/\[ALERT\]/);
+}, 60_000);

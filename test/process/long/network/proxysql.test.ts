@@ -1,0 +1,161 @@
+/**
+ * Tests `spec.proxy.type: proxysql` with real members. Runs only if `PROXYSQL` is the path of a ProxySQL
+ * binary.
+ */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createConnection, type Connection } from "mysql2/promise";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { PROXY_PORTS, type ProxyAccount } from "../../../../api/wire/proxy";
+import { bundlePodPrograms } from "../../../../scripts/images/bundle";
+import { TestProcessGroup } from "../../../kit/monitoring/processes";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  type LoopbackCluster,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import {
+  PROXYSQL_BINARY_PATH,
+  waitForProxysqlReady,
+  startProxysqlPod,
+  type ProxysqlPod,
+} from "../../../kit/proxy/proxysql";
+import { waitUntil } from "../../../kit/waits";
+import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from "../../proxyBackend";
+import { listProxyPortNames } from "../../proxyClients";
+import { ReconnectingWriters, type ClientEndpoint } from "../../reconnectingWriters";
+import {
+  expectProxyClientsFailOver,
+  waitForNextPrimary,
+  waitForWritableCluster,
+  PROXY_TEST_TIMEOUT_MS,
+  startProxyTestCluster,
+} from "../../proxyScenarios";
+
+const ROUNDS = Number(process.env["ROUNDS"] ?? 3);
+const APP: ProxyAccount = {
+  name: TEST_MYSQL_ACCOUNTS.app.username,
+  passwords: [TEST_MYSQL_ACCOUNTS.app.password],
+};
+
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let started: TestProcessGroup;
+let pod: ProxysqlPod;
+
+const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port });
+describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
+  beforeAll(async () => {
+    await bundlePodPrograms();
+    started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
+    cluster = await startProxyTestCluster(64);
+    pod = await startProxysqlPod(started, cluster, { host: "127.0.64.100" });
+    await pod.writeAccounts([APP]);
+  }, PROXY_TEST_TIMEOUT_MS);
+  afterAll(async () => {
+    await started.close();
+    await cluster?.close();
+    if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+  });
+
+  test(
+    "starts alongside MySQL and routes to the first primary automatically",
+    async () => {
+      await waitForProxysqlReady(pod);
+      primary = await waitForWritableCluster(cluster);
+      expect(await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.write))).toBe(primary.name);
+      expect(await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.read))).not.toBe(primary.name);
+    },
+    2 * PROXY_TEST_TIMEOUT_MS,
+  );
+
+  test("splits statements on port 3308 and keeps a transaction on the primary", async () => {
+    const connection = await connectToEndpoint(proxyAddress(PROXY_PORTS.split));
+    expect(await identifyConnectedMember(cluster, connection)).not.toBe(primary.name);
+    for (const begin of ["START TRANSACTION", "BEGIN"]) {
+      await connection.query(begin);
+      expect(await identifyConnectedMember(cluster, connection)).toBe(primary.name);
+      await connection.query("INSERT INTO knocks VALUES ()");
+      await connection.query("COMMIT");
+    }
+    connection.destroy();
+  });
+
+  test("applies the port routing rules to a new account", async () => {
+    await primary.sql("CREATE USER fresh@'%' IDENTIFIED BY 'one'");
+    await pod.writeAccounts([APP, { name: "fresh", passwords: ["one"] }]);
+    const login = (port: number, password = "one"): Promise<Connection> =>
+      createConnection({ ...proxyAddress(port), user: "fresh", password });
+    await waitUntil("the new account to reach a replica", async () => {
+      const connection = await login(PROXY_PORTS.read).catch(() => undefined);
+      const name = connection && (await identifyConnectedMember(cluster, connection).catch(() => undefined));
+      connection?.destroy();
+      return name !== undefined && name !== primary.name;
+    });
+  });
+
+  test("rejects no known account after ProxySQL or its sidecar restarts", async () => {
+    pod.guide.kill("SIGKILL");
+    expect(await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.write))).toBe(primary.name);
+    pod.startGuide();
+    await waitForProxysqlReady(pod);
+    pod.proxysql.kill("SIGKILL");
+    await waitUntil("ProxySQL to exit", async () => !(await pod.isReady()));
+    pod.startProxysql();
+    await waitUntil("ProxySQL to route to the primary again", async () => {
+      const name = await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.write)).catch(
+        (error: unknown) => {
+          expect(String(error)).not.toMatch(/denied/);
+          return undefined;
+        },
+      );
+      return name === primary.name;
+    });
+  });
+
+  test(
+    "causes no errors for clients that are between statements during a switchover",
+    async () => {
+      for (let round = 0; round < ROUNDS; round += 1) {
+        primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
+        const { term } = await primary.status();
+        const writers = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
+        await writers.waitForFirstCommits();
+        const answer = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
+        expect(answer.status).toBe(200);
+        await waitForNextPrimary(cluster, term);
+        await writers.waitForCommits(20);
+        const found = await writers.stop();
+        console.log("switchover through ProxySQL", found);
+        expect(found).toMatchObject({ misled: 0, errors: {} });
+      }
+    },
+    ROUNDS * PROXY_TEST_TIMEOUT_MS,
+  );
+
+  test(
+    "misroutes no write when the primary's mysqld is killed",
+    async () => {
+      for (let round = 0; round < ROUNDS; round += 1) {
+        primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
+        const { term } = await primary.status();
+        const writers = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
+        await writers.waitForFirstCommits();
+        process.kill(await primary.mysqldPid(), "SIGKILL");
+        await waitForNextPrimary(cluster, term);
+        await writers.waitForCommits(20);
+        const found = await writers.stop();
+        console.log("SIGKILL through ProxySQL", found);
+        expect(found.misled).toBe(0);
+      }
+    },
+    ROUNDS * PROXY_TEST_TIMEOUT_MS,
+  );
+
+  test(
+    "leaves none of 337 connections per port on the wrong member after a failover",
+    () => expectProxyClientsFailOver(cluster, pod.host, listProxyPortNames("proxysql")),
+    2 * PROXY_TEST_TIMEOUT_MS,
+  );
+});

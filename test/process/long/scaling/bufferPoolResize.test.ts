@@ -1,0 +1,30 @@
+/** Shrinking the buffer pool must release memory before the container's limit can be lowered. */
+import { afterEach, expect, test } from "vitest";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+
+const MIB = 2 ** 20;
+let cluster: LoopbackCluster;
+afterEach(() => cluster.close());
+
+/** Returns mysqld's private memory as reported by the agent. */
+const readMemoryMib = async (only: LoopbackInstance): Promise<number> =>
+  ((await only.status()).mysqldBytes ?? 0) / MIB;
+
+test("mysqld's reported memory usage falls when the buffer pool shrinks", async () => {
+  const pool = (mib: number) => ({ innodb_buffer_pool_size: String(mib * MIB) });
+  cluster = await LoopbackCluster.start({ net: 57, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  const only = await cluster.waitForPrimary();
+  await cluster.putIntent({ initialised: true, onlineConfig: pool(512) });
+  await waitUntil("a large pool", async () => (await only.status()).options?.pending !== true);
+  await only.sql("CREATE TABLE porpoise.wide (id INT PRIMARY KEY AUTO_INCREMENT, pad LONGBLOB)");
+  for (let i = 0; i < 12; i++)
+    await only.sql("INSERT INTO porpoise.wide (pad) VALUES (REPEAT(RANDOM_BYTES(1024), 16384))");
+  await only.sql("SELECT SUM(LENGTH(pad)) FROM porpoise.wide");
+  const before = await readMemoryMib(only);
+  expect(before).toBeGreaterThan(200);
+  await cluster.putIntent({ initialised: true, onlineConfig: pool(128) });
+  await waitUntil("memory to be released", async () => (await readMemoryMib(only)) < before - 50, 120_000);
+  expect((await only.status()).role).toBe("primary");
+});

@@ -1,0 +1,125 @@
+/** The cluster's TLS rules on the ports with a TLS context of their own: MySQL Router's and MySQL's admin port. */
+import { execFileSync } from "node:child_process";
+import { copyFile, mkdir, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
+import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
+import { PROXY_PORTS } from "../../../../api/wire/proxy";
+import { buildAccountsDocument } from "../../../../capabilities/accounts/users/desiredAccounts";
+import { TLS_HANDSHAKE_ERROR_CODE, probeLoginTransports } from "../../../kit/clients/transports";
+import { TestProcessGroup } from "../../../kit/monitoring/processes";
+import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../../kit/proxy/packages";
+import { waitForProxyReady, startProxyPod, type ProxyPodOptions } from "../../../kit/proxy/processes";
+import { waitUntil } from "../../../kit/waits";
+import { waitForWritableCluster, PROXY_TEST_TIMEOUT_MS } from "../../proxyScenarios";
+
+const NET = 163;
+const ACCESS_DENIED = 1045;
+const TLS_REQUIRED = 2026;
+const { username: APP, password } = TEST_MYSQL_ACCOUNTS.app;
+const ALL_ACCEPTED = { plainText: "accepted", tls12: "accepted", tls13: "accepted" };
+
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let started: TestProcessGroup;
+let nextHost = 100;
+
+beforeAll(async () => {
+  await HAPROXY_PACKAGES.install();
+  await MYSQL_ROUTER_PACKAGES.install();
+  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-tls-")));
+  const config = { admin_port: String(MYSQL_ADMIN_PORT) };
+  cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    net: NET,
+    members: 1,
+    template: true,
+    config,
+  });
+  primary = await waitForWritableCluster(cluster);
+  const cwd = join(started.directory, "tls");
+  await mkdir(cwd);
+  await copyFile(join(cluster.directory, "tls/ca.crt"), join(cwd, "ca.crt"));
+  const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=shop -keyout tls.key -out tls.crt";
+  execFileSync("openssl", request.split(" "), { cwd, stdio: "ignore" });
+}, 2 * PROXY_TEST_TIMEOUT_MS);
+
+afterAll(async () => {
+  await started.close();
+  await cluster?.close();
+  if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+});
+
+/** Starts a Router pod, and returns a function that tries an account at its port. */
+async function startRouter(key: "rsa" | "ecdsa", place: Partial<ProxyPodOptions> = {}) {
+  const host = `127.0.${NET}.${nextHost++}`;
+  const { directory } = key === "rsa" ? started : cluster;
+  const members = { hosts: { [primary.name]: primary.host }, intent: cluster.intent, directory };
+  await waitForProxyReady(
+    await startProxyPod(started, members, { host, proxy: { type: "router" }, ...place }),
+  );
+  const probe = (user = APP) => probeLoginTransports({ host, port: PROXY_PORTS.split, user, password });
+  await waitUntil("a login through Router", async () => (await probe()).tls13 === "accepted");
+  return probe;
+}
+
+test("Router enforces tls.required and tls.minVersion", async () => {
+  const probe = await startRouter("rsa", { tlsRules: { required: true, minVersion: "1.3" } });
+  expect(await probe()).toEqual({
+    plainText: TLS_REQUIRED,
+    tls12: TLS_HANDSHAKE_ERROR_CODE,
+    tls13: "accepted",
+  });
+});
+
+test("Router tells a plain-text client that TLS is required when its key is not RSA", async () => {
+  const probe = await startRouter("ecdsa");
+  expect(await probe()).toEqual({ ...ALL_ACCEPTED, plainText: TLS_REQUIRED });
+});
+
+test("Router enforces REQUIRE SSL per account, and other accounts still log in without TLS", async () => {
+  const probe = await startRouter("rsa");
+  await primary.sql(`CREATE USER manual IDENTIFIED BY '${password}' REQUIRE SSL`);
+  const declare = async (require: "ssl" | "none") => {
+    const user = {
+      owner: "retail/declared",
+      name: "declared",
+      present: true,
+      adopt: false,
+      hosts: ["%"],
+      hashes: [hashMysqlPassword(password)],
+      require,
+      grants: [],
+      roles: [],
+      limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
+      locked: false,
+    };
+    const document = buildAccountsDocument(cluster.intent.clusterId, { users: [user], behindRouter: true });
+    expect((await primary.requestAgent("PUT", "/v1/accounts", document)).status).toBe(200);
+    const isApplied = async () =>
+      JSON.parse((await primary.requestAgent("GET", "/v1/accounts")).body).isComplete;
+    await waitUntil("the accounts to be applied", isApplied);
+  };
+  await declare("ssl");
+  expect(await probe("declared")).toEqual({ ...ALL_ACCEPTED, plainText: ACCESS_DENIED });
+  expect(await probe("manual")).toEqual({ ...ALL_ACCEPTED, plainText: ACCESS_DENIED });
+  expect(await probe()).toEqual(ALL_ACCEPTED);
+  await declare("none");
+  expect(await probe("declared")).toEqual(ALL_ACCEPTED);
+});
+
+test("the admin port follows an online change of tls_version, in both directions", async () => {
+  await primary.sql(`CREATE USER operator IDENTIFIED BY '${password}'`);
+  await primary.sql("GRANT SERVICE_CONNECTION_ADMIN ON *.* TO operator");
+  const probe = () =>
+    probeLoginTransports({ host: primary.host, port: MYSQL_ADMIN_PORT, user: "operator", password });
+  const polling = { timeout: 20_000, interval: 1_000 };
+  await cluster.putIntent({ onlineConfig: { tls_version: "TLSv1.3" } });
+  await expect.poll(probe, polling).toMatchObject({ tls12: TLS_HANDSHAKE_ERROR_CODE, tls13: "accepted" });
+  await cluster.putIntent({ onlineConfig: {} });
+  await expect.poll(probe, polling).toMatchObject({ tls12: "accepted" });
+});

@@ -1,0 +1,80 @@
+/**
+ * Upgrading the agents gives a cluster from an earlier release the current defaults, without restarting any
+ * replica's mysqld.
+ */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { connectToMysqld } from "../../../../agent/mysqld/connect";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+import { createWriterTable } from "../../writers";
+
+/** Puts mysqld into the state that the earlier release left it in. */
+const RESET_TO_LEGACY_STATE = [
+  "SET sql_log_bin=0",
+  "SET GLOBAL super_read_only=OFF",
+  ...["_name", "_transition", "_transition_type", ""].map((part) => `TRUNCATE TABLE mysql.time_zone${part}`),
+  "DROP PROCEDURE IF EXISTS porpoise.kill_connection",
+  "DROP PROCEDURE IF EXISTS porpoise.kill_query",
+  "DELETE FROM porpoise.account WHERE name LIKE '%porpoise.kill%'",
+  "ALTER USER porpoise@localhost, porpoise_repl@'%', root@localhost, app@'%' WITH MAX_USER_CONNECTIONS 0 PASSWORD EXPIRE DEFAULT PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT PASSWORD REQUIRE CURRENT DEFAULT",
+  "REVOKE SERVICE_CONNECTION_ADMIN ON *.* FROM root@localhost",
+  "SET GLOBAL log_bin_trust_function_creators=OFF",
+  "SET GLOBAL sql_mode='STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION'",
+];
+
+async function runStatements(instance: LoopbackInstance, statements: readonly string[]): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+  const connection = await connectToMysqld({
+    socketPath: `${instance.directory}/run/mysqld.sock`,
+    user,
+    password,
+  });
+  for (const statement of statements) await connection.query(statement);
+  connection.destroy();
+}
+
+let cluster: LoopbackCluster;
+beforeAll(async () => {
+  cluster = await LoopbackCluster.start({ net: 44, template: true, ...RELAXED_FAILOVER_TIMING });
+  const primary = await cluster.waitForPrimary();
+  await cluster.putIntent({ initialised: true });
+  await createWriterTable(cluster);
+  // The primary creates this account last.
+  const all = "SELECT name FROM porpoise.account WHERE name = 'system:porpoise'";
+  for (const instance of cluster.instances) {
+    await waitUntil("its accounts", async () => (await instance.sql(all)).length === 1);
+    const after = instance === primary ? [] : ["SET GLOBAL super_read_only=ON"];
+    await runStatements(instance, [...RESET_TO_LEGACY_STATE, ...after]);
+  }
+});
+afterAll(() => cluster.close());
+
+test("upgraded agents add time zones, procedures, account exemptions and defaults to all members", async () => {
+  const primary = await cluster.waitForPrimary();
+  const { term } = await primary.status();
+  const replicas = cluster.instances.filter((each) => each !== primary);
+  const pids = await Promise.all(replicas.map((replica) => replica.mysqldPid()));
+  for (const instance of [...replicas, primary]) {
+    const before = await instance.agentPid();
+    process.kill(before, "SIGTERM");
+    await waitUntil("the next agent", async () => (await instance.agentPid()) !== before, 30_000);
+  }
+  const next = await cluster.waitForPrimary({ above: term });
+  expect(await Promise.all(replicas.map((replica) => replica.mysqldPid()))).toEqual(pids);
+  const has = `SELECT CONVERT_TZ('2026-07-01 12:00:00', 'UTC', 'Europe/Berlin') IS NOT NULL zones,
+    (SELECT COUNT(*) FROM mysql.user WHERE password_lifetime IS NULL AND user IN ('porpoise', 'porpoise_repl', 'root', 'app')) bound,
+    (SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = 'porpoise') procedures,
+    (SELECT COUNT(*) FROM mysql.global_grants WHERE user = 'root' AND priv = 'SERVICE_CONNECTION_ADMIN') last,
+    @@global.log_bin_trust_function_creators trust, @@global.sql_mode LIKE '%ENGINE%' strict`;
+  const wanted = JSON.stringify([{ zones: 1, bound: 0, procedures: 2, last: 1, trust: 1, strict: 0 }]);
+  for (const instance of cluster.instances)
+    await waitUntil(instance.name, async () => JSON.stringify(await instance.sql(has)) === wanted, 30_000);
+  const app = await connectAsApplication(next.host, 5_000);
+  await app.query("CREATE FUNCTION twice(n INT) RETURNS INT RETURN 2 * n").finally(() => app.destroy());
+});

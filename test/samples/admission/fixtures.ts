@@ -1,0 +1,112 @@
+/**
+ * Fixtures for the requests that test/process/core/admission.test.ts sends to a real API server. In each case,
+ * `says` is an exact line of the expected response.
+ */
+import { API_VERSION } from "../../../api/kinds/names";
+
+export interface ResourceFixture {
+  readonly kind: string;
+  readonly name: string;
+  readonly namespace?: string;
+  readonly spec?: object;
+  readonly status?: object;
+  readonly annotations?: Readonly<Record<string, string>>;
+  /** Top-level fields, for kinds without a spec. */
+  readonly rest?: object;
+  /** The field manager, if it matters. */
+  readonly manager?: string;
+}
+
+export interface AdmissionCase {
+  readonly says: string;
+  /** Objects that exist beforehand. A patch or deletion applies to the first. */
+  readonly there?: readonly ResourceFixture[];
+  readonly create?: ResourceFixture;
+  /** Merged into the first of `there`. */
+  readonly patch?: object;
+  readonly remove?: true;
+  /** Defaults to a separate namespace for this case. */
+  readonly namespace?: string;
+}
+
+export const clusterFixture = (spec: object = {}, more: Partial<ResourceFixture> = {}): ResourceFixture => ({
+  kind: "MySQLCluster",
+  name: "shop",
+  spec,
+  ...more,
+});
+export const resourceFixture = (kind: string, spec: object = {}, name = "trial"): ResourceFixture => ({
+  kind,
+  name,
+  spec: { cluster: "shop", ...spec },
+});
+export const readyMemberStatus = (name: string, role = "replica") => ({ name, role, ready: true });
+export const unreachableMemberStatus = (name: string) => ({ name, role: "unknown", ready: false });
+
+/** Three healthy instances, with shop-1 as the primary. */
+export const HEALTHY_STATUS = {
+  phase: "Ready",
+  primary: "shop-1",
+  quorum: { voters: 3, needed: 2, alive: 3 },
+  members: [readyMemberStatus("shop-0"), readyMemberStatus("shop-1", "primary"), readyMemberStatus("shop-2")],
+};
+export const ONE_MEMBER_DOWN_STATUS = {
+  primary: "shop-1",
+  quorum: { voters: 3, needed: 2, alive: 2 },
+  members: [
+    unreachableMemberStatus("shop-0"),
+    readyMemberStatus("shop-1", "primary"),
+    readyMemberStatus("shop-2"),
+  ],
+};
+export const ONE_VOLUME_DELETED_STATUS = {
+  ...HEALTHY_STATUS,
+  members: [
+    { ...readyMemberStatus("shop-0"), volumeDeleted: true },
+    readyMemberStatus("shop-1", "primary"),
+    readyMemberStatus("shop-2"),
+  ],
+};
+export const TWO_VOLUMES_DELETED_STATUS = {
+  ...HEALTHY_STATUS,
+  members: HEALTHY_STATUS.members.map((one) => ({
+    ...one,
+    ...(one.name !== "shop-2" && { volumeDeleted: true }),
+  })),
+};
+export const TWO_MEMBERS_DOWN_STATUS = {
+  primary: "shop-2",
+  quorum: { voters: 5, needed: 3, alive: 3 },
+  members: [
+    unreachableMemberStatus("shop-0"),
+    unreachableMemberStatus("shop-1"),
+    readyMemberStatus("shop-2", "primary"),
+    readyMemberStatus("shop-3"),
+    readyMemberStatus("shop-4"),
+  ],
+};
+export const STATUS_WITH_RECOVERY_WINDOW = {
+  ...HEALTHY_STATUS,
+  backup: { restorableFrom: "2026-11-13T02:30:00Z", restorableTo: "2026-11-21T20:00:00Z" },
+};
+export const healthyClusterFixture = (spec: object = {}): ResourceFixture =>
+  clusterFixture(spec, { status: HEALTHY_STATUS });
+
+const ROOTS: Readonly<Record<string, string>> = { StorageClass: "/apis/storage.k8s.io/v1/storageclasses" };
+
+/** Returns the API path of the fixture's collection, or of one object if `name` is given. */
+export function buildFixtureApiPath({ kind }: ResourceFixture, namespace: string, name?: string): string {
+  const root = ROOTS[kind] ?? `/apis/${API_VERSION}/namespaces/${namespace}/${kind.toLowerCase()}s`;
+  return name === undefined ? root : `${root}/${name}`;
+}
+
+export function buildFixtureManifest({ kind, name, spec, annotations, rest }: ResourceFixture): object {
+  const apiVersion = kind === "StorageClass" ? "storage.k8s.io/v1" : API_VERSION;
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, ...(annotations && { annotations }) },
+    ...rest,
+    ...(spec && { spec }),
+  };
+}

@@ -1,0 +1,62 @@
+/** Rejections that are specific to Group Replication (`topology: group`). */
+import { clusterFixture, type AdmissionCase } from "./fixtures";
+
+/** The webhook rejects these requests. */
+export const GROUP_REPLICATION_CASES: readonly AdmissionCase[] = [
+  {
+    create: clusterFixture({ topology: "group", version: "8.4" }),
+    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
+  },
+  {
+    create: clusterFixture({ topology: "group", group: { writers: "all" } }),
+    says: "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
+  },
+  {
+    create: clusterFixture({
+      topology: "group",
+      group: { multiPrimary: true },
+      config: { auto_increment_offset: 2 },
+    }),
+    says: "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
+  },
+];
+
+/** Rows of docs/admission.md. */
+export const GROUP_REPLICATION_REJECTION_ROWS = [
+  {
+    what: "a change to or from [Group Replication](topologies.md#group-replication)",
+    says: "spec.topology: cannot change to or from group; got raft -> group. Create a replica cluster (replicaOf) and promote it.",
+  },
+  {
+    what: "Group Replication settings with another topology",
+    says: "spec.group: requires topology group; got raft. Remove it.",
+  },
+  {
+    what: "a witness with Group Replication",
+    says: "spec.witness: requires topology raft or async; got group. Remove it.",
+  },
+  {
+    what: "Group Replication on a series other than 9.7",
+    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
+  },
+  {
+    what: "`writers: all` in single-primary mode",
+    says: "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
+  },
+  {
+    what: "custom auto-increment settings in multi-primary mode",
+    says: "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
+  },
+  {
+    what: "read replicas with Group Replication",
+    says: "spec.readReplicas: requires topology raft or async; got group. Remove it.",
+  },
+  {
+    what: "encryption at rest with Group Replication",
+    says: "spec.encryption: requires topology raft or async; got group. Remove it.",
+  },
+  {
+    what: "disabling automatic failover with Group Replication",
+    says: "spec.failover.auto: Group Replication always fails over automatically; got false. Remove it.",
+  },
+];

@@ -1,0 +1,278 @@
+/**
+ * A model of Group Replication as described in docs/design/mysql.md, without the agents' decisions. When a
+ * client receives OK, its commit is in the memory of a majority but only on the primary's disk. Losing all
+ * members can therefore leave the last commits on a single disk.
+ */
+import { formatGtidSet, type GtidText } from "../../../api/mysql/gtid";
+import { getInstanceName } from "../../../api/kinds/names";
+import {
+  decideBootstrapVote,
+  buildBootstrapVote,
+  type GroupBootstrapVote,
+} from "../../../agent/group/bootstrapVote";
+import { decideGroupAction } from "../../../agent/group/decide";
+import { computeLastGroup } from "../../../agent/group/lastGroup";
+import type {
+  GroupPeerReport,
+  ReceivedGroupReport,
+  LastKnownGroup,
+  GroupAction,
+  GroupBootstrapRequest,
+  GroupMembershipState,
+  DesiredGroupState,
+} from "../../../agent/group/types";
+import type { RandomNumberSource } from "../../kit/random";
+
+const UUID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
+export const GROUP_SIMULATION_TICK_MS = 250;
+/** The timeout of MySQL's failure detector. */
+const EXPEL_MS = 5_000;
+
+export interface SimulatedReplicationGroup {
+  readonly term: number;
+  view: number;
+  /** The members in the current view, including failed ones. */
+  members: SimulatedGroupMember[];
+  readonly log: Set<number>;
+}
+
+export class SimulatedGroupMember {
+  term = 0;
+  agreedTo: string | undefined;
+  last: LastKnownGroup | undefined;
+  /** Transactions that survive a crash. */
+  disk = new Set<number>();
+  /** Transactions that are agreed but not yet written. */
+  memory = new Set<number>();
+  isUp = true;
+  group: SimulatedReplicationGroup | undefined;
+  /** The member is joining until this time. */
+  joinsUntil = 0;
+  /** The member has deleted its data and has not finished cloning. */
+  isCopying = false;
+  awaySince: number | undefined;
+  asks: GroupBootstrapRequest | undefined;
+  heard = new Map<string, ReceivedGroupReport>();
+  order: GroupAction | undefined;
+
+  constructor(readonly id: string) {}
+
+  get gtids(): GtidText {
+    const all = [...this.disk, ...this.memory].sort((a, b) => a - b);
+    return formatGtidSet(new Map(all.length === 0 ? [] : [[UUID, toIntervals(all)]]));
+  }
+}
+
+function toIntervals(sorted: readonly number[]): [number, number][] {
+  const out: [number, number][] = [];
+  for (const n of sorted) {
+    const last = out.at(-1);
+    if (last && n <= last[1] + 1) last[1] = Math.max(n, last[1]);
+    else out.push([n, n]);
+  }
+  return out;
+}
+
+export class GroupReplicationSimulation {
+  now = 0;
+  readonly nodes: SimulatedGroupMember[];
+  /** The transactions for which clients received OK. */
+  readonly acknowledged = new Set<number>();
+  readonly foundings: { readonly by: string; readonly term: number }[] = [];
+  /** Members that can reach only each other. */
+  cut = new Set<SimulatedGroupMember>();
+  initialised = false;
+  private next = 1;
+
+  constructor(
+    size: number,
+    private readonly random: RandomNumberSource,
+  ) {
+    this.nodes = Array.from({ length: size }, (_, at) => new SimulatedGroupMember(`shop-${at}.${at}`));
+  }
+
+  reaches = (a: SimulatedGroupMember, b: SimulatedGroupMember): boolean =>
+    b.isUp && a.isUp && this.cut.has(a) === this.cut.has(b);
+
+  kill(node: SimulatedGroupMember): void {
+    Object.assign(node, { isUp: false, memory: new Set(), asks: undefined, group: undefined });
+    node.heard.clear();
+  }
+
+  start(node: SimulatedGroupMember): void {
+    node.isUp = true;
+  }
+
+  getMemberState(node: SimulatedGroupMember): GroupMembershipState {
+    const { group } = node;
+    if (!node.isUp) return "down";
+    if (!group) return "out";
+    if (node.joinsUntil > this.now || (node.isCopying && this.findDonor(node))) return "joins";
+    if (node.isCopying) return "lost";
+    return group.members.includes(node) && this.isMajority(group, this.listReachable(group, node))
+      ? "in"
+      : "lost";
+  }
+
+  private findDonor({ group }: SimulatedGroupMember): SimulatedGroupMember | undefined {
+    const donors = group?.members.filter((one) => !one.isCopying && one.group === group) ?? [];
+    return donors.find((one) => this.getMemberState(one) === "in");
+  }
+
+  private listReachable = (
+    group: SimulatedReplicationGroup,
+    node: SimulatedGroupMember,
+  ): SimulatedGroupMember[] =>
+    group.members.filter((other) => other.group === group && (other === node || this.reaches(node, other)));
+  private isMajority = (group: SimulatedReplicationGroup, part: readonly SimulatedGroupMember[]): boolean =>
+    2 * part.length > group.members.length;
+
+  /** Returns the member that accepts writes. */
+  primary(): SimulatedGroupMember | undefined {
+    return this.nodes.find((node) => {
+      const inside =
+        node.group && this.listReachable(node.group, node).filter((one) => this.getMemberState(one) === "in");
+      return this.getMemberState(node) === "in" && inside?.[0] === node && node.order?.do === "open";
+    });
+  }
+
+  /** Writes a row as a client. With `dies`, the primary crashes before it responds. */
+  write(dies = false): void {
+    const primary = this.primary();
+    if (!primary?.group) return;
+    const n = this.next++;
+    primary.group.log.add(n);
+    for (const other of this.listReachable(primary.group, primary)) this.deliver(primary.group, other);
+    if (dies) return this.kill(primary);
+    // The binary log is ordered, so all earlier transactions are flushed too.
+    this.flush(primary);
+    this.acknowledged.add(n);
+  }
+
+  /** Delivers in total order, including missed transactions, which the other members still have in memory. */
+  private deliver(group: SimulatedReplicationGroup, { disk, memory }: SimulatedGroupMember): void {
+    for (const n of group.log) if (!disk.has(n)) memory.add(n);
+  }
+
+  private flush({ disk, memory }: SimulatedGroupMember): void {
+    for (const n of memory) disk.add(n);
+    memory.clear();
+  }
+
+  tick(): void {
+    this.now += GROUP_SIMULATION_TICK_MS;
+    for (const node of this.nodes) this.tickMysqld(node);
+    for (const node of this.nodes.filter(({ isUp }) => isUp)) this.broadcastReport(node);
+    for (const node of this.nodes.filter(({ isUp }) => isUp)) this.tickAgent(node);
+  }
+
+  private tickMysqld(node: SimulatedGroupMember): void {
+    if (node.isUp && this.random() < 0.5) this.flush(node);
+    const { group } = node;
+    if (node.joinsUntil <= this.now && this.findDonor(node)) node.isCopying = false;
+    if (!group || this.getMemberState(node) !== "in") return;
+    this.deliver(group, node);
+    const part = this.listReachable(group, node);
+    for (const other of group.members) {
+      if (part.includes(other)) other.awaySince = undefined;
+      else other.awaySince ??= this.now;
+    }
+    const stay = group.members.filter(({ awaySince }) => this.now - (awaySince ?? this.now) < EXPEL_MS);
+    if (stay.length === group.members.length) return;
+    group.members = stay;
+    group.view += 1;
+  }
+
+  buildReport(node: SimulatedGroupMember): GroupPeerReport {
+    const standing = this.getMemberState(node);
+    const inside = standing === "in" ? node.group : undefined;
+    return {
+      from: node.id,
+      term: node.term,
+      standing,
+      asks: node.asks,
+      agreedTo: node.agreedTo,
+      ...(node.isCopying ? { isCopying: true } : { has: node.gtids }),
+      group: node.last,
+      lists: inside?.members.map(({ id }) => id),
+    };
+  }
+
+  private broadcastReport(node: SimulatedGroupMember): void {
+    const report = this.buildReport(node);
+    for (const other of this.nodes) {
+      if (other === node || !this.reaches(node, other) || this.random() < 0.1) continue;
+      const before = other.heard.get(node.id);
+      const isSame = before?.standing === report.standing && before.has === report.has;
+      const since = isSame ? before.since : this.now;
+      other.heard.set(node.id, { ...report, at: this.now, since });
+    }
+  }
+
+  private get wanted(): DesiredGroupState {
+    const members = this.nodes.map(({ id }) => getInstanceName(id));
+    return { members, initialised: this.initialised, stopped: false, lacksBackup: false, published: "" };
+  }
+
+  private tickAgent(node: SimulatedGroupMember): void {
+    const { now, wanted } = this;
+    const others = [...node.heard.values()];
+    const agreement = decideBootstrapVote(this.buildReport(node), others, now);
+    if (agreement) this.persistVote(node, agreement);
+    const self = this.buildReport(node);
+    if (self.standing === "in" && node.group) {
+      const { term, view, members } = node.group;
+      const seen = { term, view, lists: members.map(({ id }) => id) };
+      node.last = computeLastGroup(node.last, seen, { others, wanted, now });
+      node.term = Math.max(node.term, term);
+    }
+    const isExpelled = node.group !== undefined && !node.group.members.includes(node);
+    node.order = decideGroupAction({ self, others, wanted, now, expelled: isExpelled });
+    this.execute(node, node.order);
+  }
+
+  private persistVote(node: SimulatedGroupMember, { term, to, group }: GroupBootstrapVote): void {
+    Object.assign(node, { term, agreedTo: to, last: group });
+  }
+
+  private execute(node: SimulatedGroupMember, order: GroupAction): void {
+    if (order.do === "ask") {
+      this.persistVote(node, buildBootstrapVote(node.id, order.request.term));
+      node.asks = order.request;
+    }
+    if (order.do === "found") this.bootstrap(node, order.term);
+    if (order.do === "join") this.join(node);
+    if (order.do === "leave") Object.assign(node, { group: undefined, memory: new Set() });
+  }
+
+  private bootstrap(node: SimulatedGroupMember, term: number): void {
+    const lost = [...this.acknowledged].filter((n) => !node.disk.has(n) && !node.memory.has(n));
+    if (lost.length > 0)
+      throw new Error(`${node.id} bootstrapped a group without acknowledged transactions ${lost.join(", ")}`);
+    const other = this.nodes.find(
+      (one) => one !== node && ["in", "joins"].includes(this.getMemberState(one)),
+    );
+    if (other) throw new Error(`${node.id} bootstrapped a second group while ${other.id} was in one`);
+    node.group = { term, view: 1, members: [node], log: new Set([...node.disk, ...node.memory]) };
+    Object.assign(node, { asks: undefined, joinsUntil: this.now + 1_000, awaySince: undefined });
+    this.foundings.push({ by: node.id, term });
+    this.initialised = true;
+  }
+
+  private join(node: SimulatedGroupMember): void {
+    const seed = this.nodes.find((one) => this.reaches(node, one) && this.getMemberState(one) === "in");
+    if (!seed?.group || seed.group.members.includes(node)) return;
+    const { group } = seed;
+    // A member clones only after a long absence, when the others have flushed everything that it has.
+    const isLongAway = [...node.disk].every((n) => seed.disk.has(n));
+    if (node.isCopying || (isLongAway && this.random() < 0.3))
+      Object.assign(node, { isCopying: true, disk: new Set(), memory: new Set() });
+    const more = [...node.disk, ...node.memory].filter((n) => !group.log.has(n));
+    if (more.length > 0)
+      throw new Error(`${node.id} joined a group that is missing its transactions ${more.join(", ")}`);
+    Object.assign(node, { group, joinsUntil: this.now + 2_000, awaySince: undefined, asks: undefined });
+    group.members = [...group.members, node];
+    group.view += 1;
+    if (!node.isCopying) for (const n of group.log) node.disk.add(n);
+  }
+}

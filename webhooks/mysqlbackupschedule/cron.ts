@@ -1,0 +1,60 @@
+/**
+ * Checks a backup schedule beyond its schema. Rejects expressions that the cron library cannot parse, and
+ * warns about those that are probably mistakes.
+ */
+import { validateCronSchedule, computeShortestRunIntervalMs } from "../../api/kinds/cronSchedule";
+import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
+import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import type { AdmissionChange } from "../common/admission";
+
+const SCHEDULE = ["spec", "schedule"];
+const REMEDY = {
+  schedule: "Use a value such as 30 2 * * *.",
+  timeZone: "Use a value such as Europe/Berlin.",
+} as const;
+/** Full backups are not worth taking more often than this. */
+const MIN_SENSIBLE_INTERVAL_MS = 600_000;
+
+export function validateBackupScheduleTimes({
+  next,
+  previous,
+}: AdmissionChange<MySQLBackupSchedule, unknown>): ValidationProblem[] {
+  const fault = validateCronSchedule(next.spec);
+  if (!fault) return warnSuspiciousSchedule(next.spec);
+  const { field, what } = fault;
+  const got = next.spec[field];
+  // An invalid schedule that predates this rule takes no backups, but must remain editable.
+  if (previous && got === previous.spec[field])
+    return [
+      createAdvice(
+        ["spec", field],
+        `no backups are taken, because spec.${field} is invalid: ${what}. ${REMEDY[field]}`,
+      ),
+    ];
+  return [rejectField(["spec", field], what, { got, remedy: REMEDY[field] })];
+}
+
+function warnSuspiciousSchedule(spec: MySQLBackupSchedule["spec"]): ValidationProblem[] {
+  const { schedule } = spec;
+  const intervalMs = computeShortestRunIntervalMs({ schedule });
+  if (intervalMs === undefined)
+    return [
+      createAdvice(
+        SCHEDULE,
+        `${schedule} never matches a date, so no backups will be taken. ${REMEDY.schedule}`,
+      ),
+    ];
+  const often =
+    intervalMs < MIN_SENSIBLE_INTERVAL_MS
+      ? [createAdvice(SCHEDULE, formatFrequencyWarning(schedule, intervalMs))]
+      : [];
+  const [, , day = "*", , weekday = "*"] = schedule.trim().split(/ +/);
+  const isEither = ![day, weekday].some((one) => one.startsWith("*"));
+  const either = `${schedule} runs when either the day of month (${day}) or the weekday (${weekday}) matches. Set one of them to *.`;
+  return [...often, ...(isEither ? [createAdvice(SCHEDULE, either)] : [])];
+}
+
+function formatFrequencyWarning(schedule: string, intervalMs: number): string {
+  const every = intervalMs === 60_000 ? "minute" : `${intervalMs / 60_000} min`;
+  return `${schedule} takes a full backup every ${every}. Back up less often and use point-in-time recovery.`;
+}

@@ -1,0 +1,109 @@
+/** Describes the members that a change adds and removes, how long that takes, and what is irreversible. */
+import { WITNESS_GROUP } from "../../api/kinds/members";
+import type { DefaultedMySQLClusterSpec, MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../api/kinds/names";
+import type { ChangePlanStep, PlanStepOfKind } from "../../api/plan/plan";
+import { createPlanEntry, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { listMembersInSpec, type PlanMemberState } from "../../api/plan/state";
+import { describeNewMemberClones } from "./cloneEstimate";
+import { formatPlanList } from "./planFormat";
+
+type Spec = DefaultedMySQLClusterSpec;
+type AddStep = PlanStepOfKind<"add">;
+type RemoveStep = PlanStepOfKind<"remove">;
+type Group = readonly PlanMemberState[];
+
+export interface MembershipPlanInput {
+  /** Absent for a new cluster. */
+  readonly before?: Spec;
+  readonly after: Spec;
+  readonly status?: MySQLCluster["status"];
+}
+
+export function describeMembershipChanges(
+  steps: readonly ChangePlanStep[],
+  { before, after, status }: MembershipPlanInput,
+): ValidationProblem[] {
+  const adds = steps.filter((step): step is AddStep => step.do === "add");
+  const removes = steps.filter((step): step is RemoveStep => step.do === "remove");
+  const votes = { before: before ? countVoters(before) : 0, after: countVoters(after) };
+  const voterChange = votes.before === votes.after ? "" : `; voters ${votes.before} -> ${votes.after}`;
+  // The number of voters is shown once, on the last step that changes it.
+  const lastVoterStep = adds.filter(affectsVoters).at(-1) ?? removes.filter(affectsVoters).at(-1);
+  const formatVoterChange = (step: AddStep | RemoveStep): string =>
+    step === lastVoterStep ? voterChange : "";
+  return [
+    ...adds.flatMap((step) =>
+      describeMembers(step.members, "add", `${describeRole(step.members)}${formatVoterChange(step)}`),
+    ),
+    ...describeNewMemberClones(adds, { after, status }),
+    ...steps.flatMap((step) => describeServiceChange(step, "serve", "created")),
+    ...removes.flatMap((step) => describeRemoval(step, formatVoterChange(step))),
+    ...steps.flatMap((step) => describeServiceChange(step, "unserve", "removed")),
+  ];
+}
+
+const describeMembers = (members: Group, head: string, tail: string): ValidationProblem[] =>
+  formatPlanList({ head, items: members.map(({ name }) => name), glue: ", ", tail }).map((line) =>
+    createPlanEntry(getGroupPath(members), line),
+  );
+
+function describeRemoval(
+  { members, volumes, switchover }: RemoveStep,
+  voterChange: string,
+): ValidationProblem[] {
+  const isSingle = members.length === 1;
+  const own = isSingle ? "its volume" : "their volumes";
+  const lostWith = ` with ${isSingle ? "its" : "their"} data`;
+  const fate =
+    volumes === "none"
+      ? lostWith
+      : volumes === "retain"
+        ? `; ${own} ${isSingle ? "is kept" : "are kept"}`
+        : ` and ${own}`;
+  const claims = members.map(({ name }) => resourceNames.dataVolume(name));
+  const path: FieldPath = ["spec", "storage", "scaleIn"];
+  const tail = isSingle ? " is deleted with all its data" : " are deleted with all their data";
+  const lost = formatPlanList({ head: "irreversible", items: claims, glue: ", ", tail });
+  return [
+    ...describeMembers(members, "remove", `${fate}${voterChange}`),
+    ...(switchover
+      ? [
+          createPlanEntry(
+            getGroupPath(members),
+            "switchover: the primary is being removed, so another instance is promoted first",
+          ),
+        ]
+      : []),
+    ...(volumes === "delete" ? lost.map((line) => createPlanEntry(path, line)) : []),
+  ];
+}
+
+function describeServiceChange(
+  step: ChangePlanStep,
+  kind: "serve" | "unserve",
+  fate: string,
+): ValidationProblem[] {
+  return step.do === kind
+    ? [createPlanEntry(["spec", "services"], `service: ${step.service} is ${fate}`)]
+    : [];
+}
+
+const countVoters = (spec: Spec): number =>
+  listMembersInSpec("", spec).filter(({ kind }) => kind !== "learner").length;
+
+const affectsVoters = ({ members: [first] }: AddStep | RemoveStep): boolean =>
+  first !== undefined && first.kind !== "learner";
+
+function describeRole([first]: Group): string {
+  if (first?.kind === "witness") return " (votes, holds no data)";
+  if (first?.kind !== "learner") return "";
+  return (first.delay ?? "0s") === "0s"
+    ? " (non-voting read replica)"
+    : ` (non-voting read replica, delayed by ${first.delay})`;
+}
+
+function getGroupPath([first]: Group): FieldPath {
+  if (first?.kind === "learner") return ["spec", "readReplicas"];
+  return ["spec", first?.group === WITNESS_GROUP ? "witness" : "instances"];
+}

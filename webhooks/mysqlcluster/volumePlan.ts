@@ -1,0 +1,57 @@
+/** Describes volume expansion and replacement in the change plan. */
+import type { VolumeExpansionStep } from "../../api/plan/volumeChanges";
+import { INSTANCES_GROUP } from "../../api/kinds/members";
+import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
+import { formatQuantity } from "../../api/kinds/quantity";
+import type { ReplacementVolume, ChangePlanStep } from "../../api/plan/plan";
+import { formatCount } from "../../lib/formatCount";
+import { formatCloneEstimate } from "../common/cloneEstimate";
+import type { ClusterSpecAndStatus } from "./cloneEstimate";
+
+/** Returns one line for each set of volumes with the same size. */
+export const describeVolumeExpansions = (steps: readonly ChangePlanStep[]): ValidationProblem[] =>
+  steps.flatMap((step) => (step.do === "grow" ? [describeExpansion(step)] : []));
+
+function describeNewVolumes({ storageClass, toBytes }: ReplacementVolume): string {
+  const size = toBytes === undefined ? "" : ` of ${formatQuantity(toBytes)}`;
+  return storageClass === undefined ? `smaller volumes${size}` : `StorageClass ${storageClass}${size}`;
+}
+
+/**
+ * Returns one line for each set of instances that get the same kind of volume, with a clone estimate. The
+ * primary is rebuilt last, after a switchover.
+ */
+export function describeVolumeReplacements(
+  steps: readonly ChangePlanStep[],
+  { after, status }: ClusterSpecAndStatus,
+): ValidationProblem[] {
+  return steps.flatMap((step) => {
+    if (step.do !== "exchange") return [];
+    const path = ["spec", "storage", step.storageClass === undefined ? "size" : "storageClass"];
+    const copies = step.steps.filter((one) => one.do === "exchange").length;
+    const line = `rebuild: ${formatCount(copies, "instance")}, one at a time, on ${describeNewVolumes(step)}`;
+    const known = { copies, size: after.storage.size, config: after.config, ...(status && { status }) };
+    const text = formatCloneEstimate({ ...known, donor: copies > 1 ? "replica" : "primary" });
+    return [
+      createPlanEntry(path, line),
+      ...(text === undefined ? [] : [createPlanEntry(path, `clone: ${text}`)]),
+    ];
+  });
+}
+
+function describeExpansion({
+  members,
+  group,
+  volume,
+  fromBytes,
+  toBytes,
+}: VolumeExpansionStep): ValidationProblem {
+  const size = `${formatQuantity(fromBytes)} -> ${formatQuantity(toBytes)}`;
+  if (volume !== undefined)
+    return createPlanEntry(
+      ["spec", "storage", "extra"],
+      `expand: volume ${volume} of ${members.join(", ")} ${size}, online`,
+    );
+  const path = group === INSTANCES_GROUP ? ["spec", "storage", "size"] : ["spec", "readReplicas"];
+  return createPlanEntry(path, `expand: ${formatCount(members.length, "volume")} ${size}, online`);
+}

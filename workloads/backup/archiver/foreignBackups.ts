@@ -1,0 +1,75 @@
+/**
+ * Finds backups of a history that the archive does not have. They must not count towards the restorable
+ * window, nor decide which segments are deleted (docs/adr/0044).
+ */
+import { hasGtid } from "../../../api/mysql/gtid";
+import { backupStartedAfter, computeRecoveryWindow, type BaseBackup } from "../../../api/plan/retention";
+import type { ArchiveHistory } from "../replay/history";
+import {
+  timelineContainsCommit,
+  isBackupRolledBack,
+  findTimelineAtTime,
+  splitArchiveIntoTimelines,
+  type ArchiveTimelines,
+} from "../replay/timelines";
+import { ObjectNotFoundError, StoreError } from "../store/store";
+import { buildArchiveOutline, type ArchiveProgress } from "./archiveProgress";
+import { getGtidsAfterSegment } from "./startPoint";
+
+function isStoreUnavailable(error: unknown): boolean {
+  if (error instanceof StoreError) return !(error instanceof ObjectNotFoundError);
+  return error instanceof Error && isStoreUnavailable(error.cause);
+}
+
+export class ForeignBackupDetector {
+  /**
+   * Results by backup path. A check may read a whole segment, so each backup is checked once, and only when
+   * it is relied on.
+   */
+  private readonly isForeign = new Map<string, boolean>();
+
+  /** Checks the backups that the window relies on. */
+  async check(
+    bases: readonly BaseBackup[],
+    progress: ArchiveProgress,
+    since: Date,
+    openArchive: () => Promise<ArchiveHistory>,
+  ): Promise<void> {
+    const { last } = progress;
+    if (last === undefined) return;
+    let timelines: ArchiveTimelines | undefined;
+    for (;;) {
+      const candidates = this.exclude(bases, progress);
+      const { needs, from } = computeRecoveryWindow(candidates, buildArchiveOutline(progress), since);
+      const base = candidates.find(
+        ({ path, endedAt, lastTransaction }) =>
+          (needs.includes(path) || endedAt === from) &&
+          !this.isForeign.has(path) &&
+          lastTransaction !== undefined &&
+          hasGtid(getGtidsAfterSegment(last), lastTransaction.gtid),
+      );
+      if (base?.lastTransaction === undefined) return;
+      timelines ??= await splitArchiveIntoTimelines(await openArchive());
+      const timeline = findTimelineAtTime(timelines, base.begunAt ?? base.endedAt) ?? timelines[0];
+      const isContained = await timelineContainsCommit(timeline, base.lastTransaction).catch(
+        (error: unknown) => {
+          if (isStoreUnavailable(error)) throw error;
+          // An old segment that is damaged or uses a previous key must not stop new segments from being
+          // archived.
+          return undefined;
+        },
+      );
+      this.isForeign.set(base.path, isContained === false);
+    }
+  }
+
+  /** The backups that are not known to be foreign. */
+  exclude(bases: readonly BaseBackup[], { last }: ArchiveProgress): readonly BaseBackup[] {
+    const startedAt = last?.timeline?.startedAt;
+    return bases.filter(
+      (base) =>
+        this.isForeign.get(base.path) !== true &&
+        !(backupStartedAfter(base, startedAt) && isBackupRolledBack(last, base)),
+    );
+  }
+}

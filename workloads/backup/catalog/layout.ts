@@ -1,0 +1,51 @@
+/** Pure functions for the layout of backups in a store. */
+import type { BackupPart } from "../../../api/wire/backups";
+
+export const BACKUP_MANIFEST_FILE = "manifest.json";
+
+/** Part names sort in order, so `cat data.*` produces the complete archive. */
+export const formatBackupPartName = (number: number): string =>
+  `data.${String(number).padStart(4, "0")}.tar.zst`;
+
+export const joinObjectKey = (path: string, name: string): string => `${path}/${name}`;
+
+/** Returns the paths that have a manifest. A backup without one cannot be restored. */
+export function extractBackupPaths(keys: readonly string[]): string[] {
+  const end = `/${BACKUP_MANIFEST_FILE}`;
+  return keys.flatMap((key) => (key.endsWith(end) ? [key.slice(0, -end.length)] : [])).sort();
+}
+
+/** Returns the cluster folder that contains a backup. Given a cluster folder, returns that folder. */
+export const getClusterBackupFolder = (path: string): string =>
+  path.replace(/\/(base|snapshot)(\/.*)?$|\/$/, "");
+
+/** Checks whether a path names one backup rather than a cluster folder. */
+export const isSingleBackupPath = (path: string): boolean => /\/(base|snapshot)\//.test(path);
+
+/** The folders whose backups can be the base of a point-in-time recovery. */
+export const BASE_BACKUP_FOLDERS = ["base", "snapshot"] as const;
+
+/** Sorts oldest first, using the timestamp at the start of each backup's folder name. */
+export const sortBackupPathsByAge = (paths: readonly string[]): string[] => {
+  const nameOf = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
+  return [...paths].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+};
+
+interface ObjectSize {
+  readonly key: string;
+  readonly bytes: number;
+}
+
+/** Returns a message for each part that is missing from the store or has the wrong size. */
+export function describeMissingBackupParts(
+  path: string,
+  { parts }: { readonly parts: readonly BackupPart[] },
+  stored: readonly ObjectSize[],
+): string[] {
+  const bytesOf = new Map(stored.map(({ key, bytes }) => [key, bytes]));
+  return parts.flatMap(({ name, bytes }) => {
+    const found = bytesOf.get(joinObjectKey(path, name));
+    if (found === undefined) return [`${name} is missing`];
+    return found === bytes ? [] : [`${name} has ${found} bytes instead of ${bytes}`];
+  });
+}

@@ -1,0 +1,148 @@
+/** Formats, parses and validates a backup's `manifest.json`, without I/O. */
+import type { BackupPart, DumpManifest, BackupManifest } from "../../../api/wire/backups";
+import { isGtidSetText } from "../../../api/mysql/gtid";
+import { formatBackupPartName } from "./layout";
+import { validateManifestOptions } from "./options";
+
+export class InvalidManifestError extends Error {}
+
+export const formatBackupManifest = (manifest: BackupManifest | DumpManifest): string =>
+  `${JSON.stringify(manifest, undefined, 1)}\n`;
+
+/**
+ * @param path the backup's path, for error messages
+ * @throws InvalidManifestError
+ */
+export function parseBackupManifest(path: string, text: string): BackupManifest {
+  const manifest = parseCommonManifestFields(
+    path,
+    text,
+    isSnapshotManifest(text) ? 3 : 1,
+  ) as unknown as BackupManifest;
+  if (manifest.format === 3) return validateSnapshotManifest(path, manifest);
+  const mismatchIndex = manifest.parts.findIndex(({ name }, at) => name !== formatBackupPartName(at));
+  if (mismatchIndex >= 0)
+    throw createManifestError(
+      path,
+      `lists part ${manifest.parts[mismatchIndex]?.name} instead of ${formatBackupPartName(mismatchIndex)}`,
+    );
+  return manifest;
+}
+
+/** A snapshot backup keeps its data in a VolumeSnapshot, not in the store. */
+function isSnapshotManifest(text: string): boolean {
+  const parsed = tryParseJson(text);
+  return isJsonObject(parsed) && parsed["snapshot"] !== undefined;
+}
+
+function validateSnapshotManifest(path: string, manifest: BackupManifest): BackupManifest {
+  if (!isNonEmptyString(manifest.snapshot))
+    throw createManifestError(path, "does not name its VolumeSnapshot");
+  if (manifest.parts.length > 0)
+    throw createManifestError(path, "describes a volume snapshot but also lists parts in the store");
+  return manifest;
+}
+
+const createManifestError = (path: string, problem: string): InvalidManifestError =>
+  new InvalidManifestError(`the manifest of ${path} ${problem}`);
+
+/** Validates the fields that all manifest formats share. @throws InvalidManifestError */
+export function parseCommonManifestFields(path: string, text: string, format: number): ManifestFields {
+  const invalid = (problem: string): InvalidManifestError => createManifestError(path, problem);
+  const parsed = tryParseJson(text);
+  if (parsed === undefined) throw invalid("is not valid JSON: it was truncated or replaced by another file");
+  if (!isJsonObject(parsed)) throw invalid("is not a JSON object");
+  if (parsed["format"] !== format)
+    throw invalid(
+      parsed["files"] === undefined
+        ? `has format ${JSON.stringify(parsed["format"])}, but this release supports format ${format}`
+        : "describes a logical backup (SQL dump), but a physical backup is required",
+    );
+  for (const [name, isValid, expected] of FIELDS)
+    if (!isValid(parsed[name]))
+      throw invalid(`has ${JSON.stringify(parsed[name])} in "${name}", expected ${expected}`);
+  const { encrypted, parts, options } = parsed as unknown as BackupManifest;
+  if (parts.length === 0 && format !== 3) throw invalid('has [] in "parts", expected at least one part');
+  const optionProblem = validateManifestOptions(options);
+  if (optionProblem !== undefined)
+    throw invalid(`is invalid: ${optionProblem}. It may have been tampered with, so restore another backup`);
+  if (encrypted !== undefined && parts.some(({ iv }) => iv === undefined))
+    throw invalid('describes an encrypted backup, but one of its parts has no "iv"');
+  return parsed;
+}
+
+/**
+ * Returns undefined for invalid JSON. JavaScript's own error would quote the text, and so could leak a file
+ * that an attacker substituted for the manifest.
+ */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+export type ManifestFields = Readonly<Record<string, unknown>>;
+
+export const isJsonObject = (value: unknown): value is ManifestFields =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+export const isNonEmptyString = (value: unknown): value is string =>
+  typeof value === "string" && value !== "";
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+export const isTimestampString = (value: unknown): boolean =>
+  isNonEmptyString(value) && !Number.isNaN(Date.parse(value));
+const isVersion = (value: unknown): boolean => isNonEmptyString(value) && /^\d+\.\d+\.\d+$/.test(value);
+
+const isHex = (value: unknown, digits: number): boolean =>
+  isNonEmptyString(value) && new RegExp(`^[0-9a-f]{${digits}}$`).test(value);
+
+export function isBackupPart(value: unknown): value is BackupPart {
+  if (!isJsonObject(value)) return false;
+  const { name, bytes, sha256, iv } = value;
+  return isNonEmptyString(name) && isCount(bytes) && isHex(sha256, 64) && (iv === undefined || isHex(iv, 32));
+}
+
+const isParts = (value: unknown): boolean => Array.isArray(value) && value.every(isBackupPart);
+
+export function isOptionalEncryptionInfo(value: unknown): boolean {
+  if (value === undefined) return true;
+  if (!isJsonObject(value)) return false;
+  return value["cipher"] === "aes-256-ctr" && isHex(value["keyId"], 16) && isHex(value["mac"], 64);
+}
+
+export const isOptionalPath = (value: unknown): boolean => value === undefined || isNonEmptyString(value);
+
+export const isOptionalCommitStamp = (value: unknown): boolean =>
+  value === undefined ||
+  (isJsonObject(value) &&
+    isNonEmptyString(value["gtid"]) &&
+    isGtidSetText(value["gtid"]) &&
+    isTimestampString(value["committedAt"]));
+
+const isOptionalKeyFingerprint = (value: unknown): boolean =>
+  value === undefined || (isJsonObject(value) && isHex(value["salt"], 32) && isHex(value["keyId"], 16));
+
+const FIELDS: readonly (readonly [
+  name: keyof BackupManifest,
+  is: (value: unknown) => boolean,
+  expected: string,
+])[] = [
+  ["clusterId", isNonEmptyString, "a non-empty string"],
+  ["cluster", isNonEmptyString, "a non-empty string"],
+  ["namespace", isNonEmptyString, "a non-empty string"],
+  ["backup", isNonEmptyString, "a non-empty string"],
+  ["gtids", isGtidSetText, "a GTID set"],
+  ["lastTransaction", isOptionalCommitStamp, "gtid and committedAt"],
+  ["version", isVersion, "a version such as 9.7.4"],
+  ["source", isNonEmptyString, "a non-empty string"],
+  ["begunAt", isTimestampString, "a time"],
+  ["endedAt", isTimestampString, "a time"],
+  ["dataBytes", isCount, "a number of bytes"],
+  ["storedBytes", isCount, "a number of bytes"],
+  ["parts", isParts, "a list of parts with name, bytes and sha256"],
+  ["options", isJsonObject, "a map of mysqld options"],
+  ["encrypted", isOptionalEncryptionInfo, "cipher aes-256-ctr, keyId and mac"],
+  ["closedBy", isOptionalKeyFingerprint, "salt and keyId"],
+  ["path", isOptionalPath, "a path"],
+];

@@ -1,0 +1,182 @@
+/**
+ * Takes a logical backup: one SQL file per database, which MySQL of the same or a newer series can load. The
+ * dump is taken from a clone of one instance (docs/adr/0015-dumps-from-a-copy.md), so it is consistent and
+ * puts no more load on the instance than a physical backup.
+ */
+import { rm } from "node:fs/promises";
+import type { BackupPart, DumpJobConfig, DumpFile, DumpManifest } from "../../../api/wire/backups";
+import { formatDumpPartName, parseDumpManifest } from "../catalog/dump";
+import {
+  storeBackupManifest,
+  cloneBackupSource,
+  runBackupOnce,
+  uploadBackupStream,
+  type ClonedBackupSource,
+  type BackupJobDependencies,
+  type BackupAttempt,
+} from "../physical/backup";
+import { readManifestText } from "../physical/storedBackups";
+import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld } from "../physical/mysqld";
+import { startMysqldOnCopy } from "../physical/inspectData";
+import type { BackupObjectStore } from "../store/store";
+import { dumpAccounts } from "./accounts";
+import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
+import { restoreEventStatuses } from "./events";
+import { compressSchemaScript, verifyDumpSchema, type CompressedSchemaScript } from "./verifySchema";
+import { streamDatabaseDump, type DumpSourceServer } from "./read";
+
+/** Takes the backup unless an earlier attempt completed it. A failure leaves nothing behind. */
+export const takeLogicalBackup = (
+  config: DumpJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<DumpManifest> =>
+  runBackupOnce(config, dependencies, { read: readDumpManifest, create: copyAndDump });
+
+/**
+ * @returns undefined if there is no backup at the path
+ * @throws InvalidManifestError
+ */
+export async function readDumpManifest(
+  store: BackupObjectStore,
+  path: string,
+): Promise<DumpManifest | undefined> {
+  const text = await readManifestText(store, path);
+  return text === undefined ? undefined : parseDumpManifest(path, text);
+}
+
+async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
+  const { config, around, data } = work;
+  const { program, begunAt, version, options } = await cloneBackupSource(work);
+  const { gtids, scripts, files, administrators, lostDefiners } = await dumpCopy(work, { program, options });
+  around.progress.phase("checking");
+  const { scratch, clients } = config;
+  await rm(data, { recursive: true, force: true });
+  await verifyDumpSchema(scripts, {
+    program,
+    options,
+    scratch,
+    lostDefiners,
+    clients,
+    signal: around.signal,
+  });
+  const parts = files.flatMap((file) => file.parts);
+  const { clusterId, cluster, namespace, backup, source } = config;
+  const manifest: DumpManifest = {
+    format: 2,
+    clusterId,
+    cluster,
+    namespace,
+    backup,
+    gtids,
+    version,
+    source: source.instance,
+    begunAt,
+    endedAt: new Date().toISOString(),
+    dataBytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
+    storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
+    options,
+    parts,
+    administrators,
+    lostDefiners,
+    files: files.map(({ what, parts: own }) => ({ ...what, parts: own.map(({ name }) => name) })),
+  };
+  return storeBackupManifest(manifest, work);
+}
+
+async function dumpCopy(
+  work: BackupAttempt<DumpJobConfig>,
+  { program, options }: Pick<ClonedBackupSource, "program" | "options">,
+): Promise<Contents & Pick<DumpManifest, "gtids">> {
+  const serving = { ...options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
+  const { server, gtids } = await startMysqldOnCopy(program, work.data, serving);
+  try {
+    return { gtids, ...(await storeFiles(server, work)) };
+  } finally {
+    await server.kill();
+  }
+}
+
+type DumpFileIdentity = Omit<DumpFile, "parts">;
+
+interface StoredDumpFile {
+  readonly what: DumpFileIdentity;
+  readonly parts: readonly BackupPart[];
+  /** The uncompressed size. */
+  readonly bytes: number;
+}
+
+interface Contents extends Pick<DumpManifest, "administrators" | "lostDefiners"> {
+  readonly files: readonly StoredDumpFile[];
+  /** The same files without rows, for verification. */
+  readonly scripts: readonly CompressedSchemaScript[];
+}
+
+/** Returns the files in the order in which they must be loaded. */
+async function storeFiles(server: JobMysqld, work: BackupAttempt<DumpJobConfig>): Promise<Contents> {
+  const { config, around } = work;
+  const [row] = await server.query("SELECT @@lower_case_table_names <> 0 ignored");
+  const all = filterUserDatabases(await server.query(DATABASE_SIZES_QUERY));
+  const wanted = selectDatabases(all, config.databases, { ignoresCase: Number(row?.["ignored"]) === 1 });
+  await server.inOneSession(restoreEventStatuses);
+  const source: DumpSourceServer = { server, signal: around.signal, clients: config.clients };
+  const total = wanted.reduce((sum, { bytes }) => sum + bytes, 0);
+  around.progress.phase("storing", total);
+  const files: StoredDumpFile[] = [];
+  const scripts: CompressedSchemaScript[] = [];
+  const store = async ({ what, read, readBare = read }: PendingFile): Promise<void> => {
+    files.push(await storeFile(what, read(), work));
+    scripts.push(await compressSchemaScript(what, readBare()));
+  };
+  const names = wanted.map(({ name }) => name);
+  for (const pendingFile of planFiles(source, names)) await store(pendingFile);
+  // Accounts are dumped last, because the server accepts no new connections afterwards.
+  const { accounts, grants, ...named } = await server.inOneSession((query) =>
+    dumpAccounts(query, { databases: names, isBare: true }),
+  );
+  await store({ what: { holds: "grants" }, read: () => streamText(grants) });
+  await store({ what: { holds: "accounts" }, read: () => streamText(accounts) });
+  return { files: [...files.slice(-1), ...files.slice(0, -1)], scripts, ...named };
+}
+
+interface PendingFile {
+  readonly what: DumpFileIdentity;
+  read(): AsyncIterable<Buffer>;
+  /** Reads the file without its rows, if it has any. */
+  readBare?(): AsyncIterable<Buffer>;
+}
+
+function planFiles(source: DumpSourceServer, names: readonly string[]): PendingFile[] {
+  if (names.length === 0) return [];
+  const databases = names.map((name) => ({
+    what: { holds: "database", database: name } as const,
+    read: () => streamDatabaseDump(source, [name]),
+    readBare: () => streamDatabaseDump(source, [name], "frame"),
+  }));
+  return [
+    { what: { holds: "structure" }, read: () => streamDatabaseDump(source, names, "structure") },
+    ...databases,
+  ];
+}
+
+async function* streamText(text: string): AsyncGenerator<Buffer> {
+  yield Buffer.from(text);
+}
+
+async function storeFile(
+  what: DumpFileIdentity,
+  data: AsyncIterable<Buffer>,
+  work: BackupAttempt<DumpJobConfig>,
+): Promise<StoredDumpFile> {
+  let bytes = 0;
+  const counted = async function* (): AsyncGenerator<Buffer> {
+    for await (const chunk of data) {
+      bytes += chunk.length;
+      yield chunk;
+    }
+  };
+  const parts = await uploadBackupStream(counted(), {
+    ...work,
+    nameOf: (number) => formatDumpPartName(what, number),
+  });
+  return { what, parts, bytes };
+}

@@ -1,0 +1,66 @@
+/** Dumps databases as SQL from which another server recreates them bit for bit. */
+import type { JobMysqld } from "../physical/mysqld";
+import { spawnMysqlClient, type MysqlClientConfig } from "./client";
+import { fillDumpSkeleton } from "./skeleton";
+import { createTableRowDumper } from "./rows";
+import { readTableDefinition } from "./table";
+
+/**
+ * `rows`: everything in the databases.
+ * `frame`: everything except rows.
+ * `structure`: tables, views and routines, without rows, triggers or events.
+ */
+export type DumpScope = "rows" | "frame" | "structure";
+
+const ALL = ["--routines", "--events", "--triggers"];
+const FLAGS_BY_SCOPE: Readonly<Record<DumpScope, readonly string[]>> = {
+  rows: [...ALL, "--where=FALSE"],
+  frame: [...ALL, "--no-data"],
+  structure: ["--routines", "--no-data", "--skip-triggers"],
+};
+const OPTIONS = ["--single-transaction", "--set-gtid-purged=OFF", "--no-tablespaces", "--skip-dump-date"];
+
+/** The Job's own server, which nobody else modifies. */
+export interface DumpSourceServer {
+  readonly server: JobMysqld;
+  readonly signal: AbortSignal;
+  readonly clients?: MysqlClientConfig["clients"];
+}
+
+/**
+ * Streams the dump, so memory use does not depend on the size of the databases. Definers are preserved.
+ * @throws Error with MySQL's message
+ */
+export async function* streamDatabaseDump(
+  { server, signal, clients }: DumpSourceServer,
+  databases: readonly string[],
+  scope: DumpScope = "rows",
+): AsyncGenerator<Buffer> {
+  const clientConfig: MysqlClientConfig = { socket: server.socket, user: "root", signal, clients };
+  const client = spawnMysqlClient(clientConfig, "mysqldump", [
+    ...[...OPTIONS, ...FLAGS_BY_SCOPE[scope]],
+    ...["--databases", "--", ...databases],
+  ]);
+  client.stdin.end();
+  const rows = createTableRowDumper(clientConfig);
+  try {
+    yield* fillDumpSkeleton(client.stdout as AsyncIterable<Buffer>, {
+      table: (db, name) => server.inOneSession((query) => readTableDefinition(query, db, name)),
+      rows: (db, name, { columns }) => rows.dumpTable(db, name, columns),
+    });
+    const { code, complaints } = await client.ended;
+    if (code !== 0)
+      throw new Error(formatDumpError(databases, complaints || `mysqldump exited with code ${code}`));
+  } finally {
+    client.kill();
+    rows.close();
+  }
+}
+
+/** ER_VIEW_INVALID. */
+const BROKEN_VIEW = "(1356)";
+
+function formatDumpError(databases: readonly string[], message: string): string {
+  const remedy = message.includes(BROKEN_VIEW) ? ". Drop or fix that view" : "";
+  return `failed to dump ${databases.join(", ")}: ${message}${remedy}`;
+}

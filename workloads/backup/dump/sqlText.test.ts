@@ -1,0 +1,114 @@
+/** Tests that supported SQL file formats decode to the same statements and that others are rejected. */
+import { Readable } from "node:stream";
+import { gzipSync } from "node:zlib";
+import { describe, expect, test } from "vitest";
+import { parseMysqlClientError } from "./load";
+import { isDumpToolOutput } from "./importFilter";
+import { explainSqlError } from "./sqlErrorHints";
+import { decodeSqlFile } from "./sqlText";
+
+const SQL = "-- größe\nDELIMITER $$\nSELECT 'zwölf\n';\n$$\nSELECT 1";
+
+/** Decodes a file that arrives in chunks of the given size. */
+async function read(file: Buffer, chunk = 7): Promise<string> {
+  const chunks = Array.from({ length: Math.ceil(file.length / chunk) }, (_, at) =>
+    file.subarray(at * chunk, (at + 1) * chunk),
+  );
+  const read: Buffer[] = [];
+  for await (const each of decodeSqlFile(Readable.from(chunks) as AsyncIterable<Buffer>)) read.push(each);
+  return Buffer.concat(read).toString();
+}
+
+const utf16 = (text: string, isBig = false): Buffer => {
+  const little = Buffer.from(text, "utf16le");
+  return isBig ? little.swap16() : little;
+};
+const windows = SQL.replaceAll("\n", "\r\n");
+
+describe("SQL file decoding", () => {
+  test.each<[string, Buffer]>([
+    ["plain UTF-8", Buffer.from(SQL)],
+    ["a byte-order mark", Buffer.from(`\ufeff${SQL}`)],
+    ["Windows line endings", Buffer.from(windows)],
+    ["classic Mac OS line endings", Buffer.from(SQL.replaceAll("\n", "\r"))],
+    ["UTF-16 from PowerShell", utf16(`\ufeff${windows}`)],
+    ["UTF-16 without a byte-order mark", utf16(SQL)],
+    ["big-endian UTF-16", utf16(`\ufeff${SQL}`, true)],
+    ["gzip", gzipSync(SQL)],
+    ["gzip-compressed UTF-16", gzipSync(utf16(`\ufeff${windows}`))],
+  ])("decodes %s", async (_, file) => {
+    for (const chunk of [1, 2, 7, 1_000]) expect(await read(file, chunk)).toBe(SQL);
+  });
+
+  test("leaves 8-bit text in another character set unchanged", async () => {
+    const file = Buffer.from("SET NAMES latin1;\nSELECT 'zw\xf6lf'", "latin1");
+    const chunks: Buffer[] = [];
+    for await (const each of decodeSqlFile(Readable.from([file]) as AsyncIterable<Buffer>)) chunks.push(each);
+    expect(Buffer.concat(chunks)).toEqual(file);
+  });
+
+  test("decodes an empty file to no statements", async () => expect(await read(Buffer.alloc(0))).toBe(""));
+});
+
+test.each<[string, Buffer, RegExp]>([
+  [
+    "xz",
+    Buffer.from("fd377a585a000004", "hex"),
+    /^the file is compressed with xz, which is not supported\. Provide SQL text/,
+  ],
+  ["ZIP", Buffer.from("504b0304140000", "hex"), /^the file is a ZIP archive/],
+  ["a binary log", Buffer.from("fe62696e00", "hex"), /^the file is a MySQL binary log/],
+  [
+    "truncated gzip",
+    gzipSync(SQL).subarray(0, 30),
+    /^the gzip file is corrupt or truncated .* Create it again$/,
+  ],
+  ["truncated UTF-16", utf16(`\ufeff${SQL}`).subarray(0, 41), /^the UTF-16 file is corrupt or truncated/],
+])("rejects %s as an SQL file", async (_, file, says) => {
+  await expect(read(file, 1_000)).rejects.toThrow(says);
+});
+
+test("recognises the output of a dump tool by its first lines", () => {
+  const isMade = (text: string) => isDumpToolOutput(Buffer.from(text));
+  expect(isMade("/*M!999999\\- enable the sandbox mode */ \n-- MariaDB dump 10.19")).toBe(true);
+  expect(isMade("-- MySQL dump 10.13  Distrib 5.7.44")).toBe(true);
+  expect(isMade("-- phpMyAdmin SQL Dump\n-- version 5.2.1")).toBe(true);
+  expect(isMade("CREATE TABLE t (a INT); -- MySQL dump")).toBe(false);
+});
+
+describe("SQL error messages", () => {
+  test("parses the error and line number from the mysql client's output", () => {
+    const complaints =
+      "mysql: [Warning] Whatever.\nERROR 1146 (42S02) at line 3: Table 'shop.t' doesn't exist";
+    expect(parseMysqlClientError(complaints, 1)).toMatchObject({
+      line: 3,
+      message: "ERROR 1146 (42S02): Table 'shop.t' doesn't exist",
+    });
+    expect(parseMysqlClientError("ERROR 2002 (HY000): Can't connect", 1)).toMatchObject({ line: undefined });
+    expect(parseMysqlClientError("", null).message).toBe("the mysql client exited with code null");
+  });
+
+  test("adds a remedy to errors whose cause is not obvious", () => {
+    const latin = "ERROR 1366 (HY000): Incorrect string value: '\\xF6\\xDFe' for column 'name' at row 1";
+    expect(explainSqlError(latin, { isSecret: false })).toMatch(
+      /at row 1\. The file is not in UTF-8: convert it/,
+    );
+    const hidden = "ERROR 1064 (42000): You have an error near '\u00a0(a INT)' at line 1";
+    expect(explainSqlError(hidden, { isSecret: true })).toMatch(
+      /near '…' at line 1\. The statement contains a non-breaking space/,
+    );
+    const message =
+      "ERROR 1227 (42000): Access denied; you need (at least one of) the SUPER or ALLOW_NONEXISTENT_DEFINER privilege(s) for this operation";
+    expect(explainSqlError(message, { isSecret: false })).toMatch(
+      /operation\. Create the DEFINER account before it is used/,
+    );
+  });
+
+  test("redacts quoted text for SQL from a Secret", () => {
+    const message = "ERROR 1064 (42000): You have an error near 'IDENTIFED BY 'pass'word'' at line 1";
+    expect(explainSqlError(message, { isSecret: true })).not.toMatch(/pass|word|IDENT/);
+    expect(explainSqlError("ERROR 1062 (23000): Duplicate entry 'ann' for key 'a'", { isSecret: true })).toBe(
+      "ERROR 1062 (23000): Duplicate entry '…' for key '…'",
+    );
+  });
+});

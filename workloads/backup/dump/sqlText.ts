@@ -1,0 +1,117 @@
+/**
+ * Decodes SQL files in the forms that users supply: compressed with gzip or zstd, UTF-8 with a byte-order
+ * mark, UTF-16, or with Windows line endings. The output is UTF-8, or the original 8-bit text, with LF line
+ * endings.
+ */
+import { Readable, type Transform } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { createGunzip } from "node:zlib";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { createZstdDecompressor } from "../physical/zstd";
+import { normaliseLineEndings } from "./lineEnds";
+
+/** The file cannot be read as SQL. The caller adds the file's name to the message. */
+export class InvalidSqlFileError extends Error {}
+
+/** The magic numbers of unsupported formats. */
+const UNSUPPORTED_FORMATS: readonly (readonly [begins: string, what: string])[] = [
+  ["fd377a585a00", "compressed with xz"],
+  ["425a68", "compressed with bzip2"],
+  ["504b0304", "a ZIP archive"],
+  ["377abcaf271c", "a 7-Zip archive"],
+  ["526172211a07", "a RAR archive"],
+  ["53514c69746520666f726d617420", "an SQLite database"],
+  ["fe62696e", "a MySQL binary log"],
+  ["5047444d50", "a PostgreSQL dump"],
+  ["0000feff", "in UTF-32"],
+  ["fffe0000", "in UTF-32"],
+];
+const GZIP = "1f8b";
+const ZSTD = "28b52ffd";
+
+/** Enough to identify the format. A tar archive's magic number follows the name of its first file. */
+const START_BYTES = 512;
+const TAR_MAGIC_OFFSET = 257;
+
+/** @throws InvalidSqlFileError during iteration, or the source's error */
+export async function* decodeSqlFile(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const { start, all } = await peekStreamStart(source);
+  const magic = start.subarray(0, 16).toString("hex");
+  const foreign = UNSUPPORTED_FORMATS.find(([begins]) => magic.startsWith(begins))?.[1];
+  const isTar = start.subarray(TAR_MAGIC_OFFSET, TAR_MAGIC_OFFSET + 5).toString("latin1") === "ustar";
+  if (foreign !== undefined || isTar)
+    throw new InvalidSqlFileError(
+      `the file is ${foreign ?? "a tar archive"}, which is not supported. Provide SQL text, optionally compressed with gzip or zstd`,
+    );
+  if (magic.startsWith(GZIP)) yield* decodeSqlFile(decompress(all, createGunzip(), "gzip"));
+  else if (magic.startsWith(ZSTD)) yield* decodeSqlFile(decompress(all, createZstdDecompressor(), "zstd"));
+  else yield* normaliseLineEndings(convertToUtf8(all, start));
+}
+
+export async function peekStreamStart(
+  source: AsyncIterable<Buffer>,
+): Promise<{ start: Buffer; all: AsyncIterable<Buffer> }> {
+  const chunks = source[Symbol.asyncIterator]();
+  let start: Buffer = Buffer.alloc(0);
+  while (start.length < START_BYTES) {
+    const next = await chunks.next();
+    if (next.done === true) break;
+    start = Buffer.concat([start, next.value]);
+  }
+  const all = async function* (): AsyncGenerator<Buffer> {
+    if (start.length > 0) yield start;
+    yield* { [Symbol.asyncIterator]: () => chunks };
+  };
+  return { start, all: all() };
+}
+
+async function* decompress(
+  source: AsyncIterable<Buffer>,
+  transform: Transform,
+  format: string,
+): AsyncGenerator<Buffer> {
+  const feeding = pipeline(Readable.from(source, { objectMode: false }), transform);
+  feeding.catch(() => undefined);
+  try {
+    yield* transform as AsyncIterable<Buffer>;
+    await feeding;
+  } catch (error) {
+    // These codes come from zlib and zstd. Any other error comes from the source.
+    const isBroken = error instanceof Error && "code" in error && /^Z|ZSTD/.test(String(error.code));
+    if (!isBroken) throw error;
+    throw new InvalidSqlFileError(
+      `the ${format} file is corrupt or truncated (${getErrorMessage(error)}). Create it again`,
+    );
+  }
+}
+
+async function* convertToUtf8(source: AsyncIterable<Buffer>, start: Buffer): AsyncGenerator<Buffer> {
+  const encoding = detectUtf16(start);
+  if (encoding === undefined) {
+    let isMarked = start.subarray(0, 3).toString("hex") === "efbbbf";
+    for await (const chunk of source) {
+      yield isMarked ? chunk.subarray(3) : chunk;
+      isMarked = false;
+    }
+    return;
+  }
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  try {
+    for await (const chunk of source) yield Buffer.from(decoder.decode(chunk, { stream: true }));
+    yield Buffer.from(decoder.decode());
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    throw new InvalidSqlFileError("the UTF-16 file is corrupt or truncated. Save it as UTF-8");
+  }
+}
+
+/** Uses the byte-order mark or, without one, the zero bytes of ASCII characters. */
+function detectUtf16(start: Buffer): "utf-16le" | "utf-16be" | undefined {
+  const [first = 0, second = 0] = start;
+  if (first === 0xff && second === 0xfe) return "utf-16le";
+  if (first === 0xfe && second === 0xff) return "utf-16be";
+  const zeros = (from: number): boolean =>
+    start.length >= 4 && [0, 2].every((at) => start[from + at] === 0 && start[1 - from + at] !== 0);
+  if (zeros(1)) return "utf-16le";
+  return zeros(0) ? "utf-16be" : undefined;
+}

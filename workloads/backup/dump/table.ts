@@ -1,0 +1,83 @@
+/** Reads a table definition from which another server can create an identical table. */
+import { escape, escapeId } from "mysql2";
+import type { JobMysqld } from "../physical/mysqld";
+import type { DumpedColumn } from "./literals";
+import { stripServerSpecificClauses } from "./portable";
+
+export interface DumpedTable {
+  /** The CREATE TABLE statement. */
+  readonly definition: string;
+  /** The columns that are not generated. */
+  readonly columns: readonly DumpedColumn[];
+}
+
+type QueryFunction = JobMysqld["query"];
+
+/** Results are read as bytes, because as text MySQL loses four-byte characters in expressions. */
+const SESSION =
+  "SET SESSION character_set_results=binary, time_zone='+00:00', sql_mode='', sql_quote_show_create=ON";
+
+const buildColumnsQuery = (db: string, name: string): string =>
+  `SELECT column_name name, data_type type, column_type full, character_set_name charset FROM information_schema.columns
+   WHERE table_schema = ${escape(db)} AND table_name = ${escape(name)} AND generation_expression = '' ORDER BY ordinal_position`;
+
+/** Needs a dedicated session. @throws Error if the server does not report the table accurately */
+export async function readTableDefinition(
+  query: QueryFunction,
+  db: string,
+  name: string,
+): Promise<DumpedTable> {
+  await query(SESSION);
+  const columns = (await query(buildColumnsQuery(db, name))).map(
+    ({ name: column, type, full, charset }): DumpedColumn => ({
+      name: String(column),
+      type: String(type),
+      fullType: String(full),
+      charset: charset === null ? undefined : String(charset),
+    }),
+  );
+  const database = escapeId(db, true);
+  const at = `${database}.${escapeId(name, true)}`;
+  const [row] = await query(`SHOW CREATE TABLE ${at}`);
+  let definition = String(row?.["Create Table"]);
+  for (const column of columns.filter(mayHaveLostCharacters)) {
+    const before = `  ${escapeId(column.name, true)} ${column.fullType}`;
+    if (!definition.includes(before))
+      throw new Error(
+        `cannot dump table ${db}.${name}: SHOW CREATE TABLE and information_schema disagree on the ENUM or SET values of column ${column.name}`,
+      );
+    const members = await readMembers(query, column, { at, own: `${database}.porpoise_members` });
+    const list = members.map((member) => escape(member)).join(",");
+    definition = definition.replace(before, () => `  ${escapeId(column.name, true)} ${column.type}(${list})`);
+  }
+  return { definition: stripServerSpecificClauses(definition), columns };
+}
+
+/** MySQL prints four-byte characters in ENUM and SET members as `?`. */
+const mayHaveLostCharacters = ({ type, fullType }: DumpedColumn): boolean =>
+  (type === "enum" || type === "set") && fullType.includes("?");
+
+const MEMBER = /'(?:[^'\\]|''|\\.)*'/gs;
+
+/** Recovers the exact members by inserting each one by its index and reading it back. */
+async function readMembers(
+  query: QueryFunction,
+  { name, type, fullType }: DumpedColumn,
+  { at, own }: { readonly at: string; /** The name for a temporary table. */ readonly own: string },
+): Promise<string[]> {
+  const column = escapeId(name, true);
+  const count = fullType.match(MEMBER)?.length ?? 0;
+  await query(`CREATE TEMPORARY TABLE ${own} AS SELECT ${column} FROM ${at} WHERE FALSE`);
+  try {
+    const members: string[] = [];
+    for (let number = 1; number <= count; number += 1) {
+      await query(`INSERT INTO ${own} VALUES (${type === "enum" ? number : 2n ** BigInt(number - 1)})`);
+      const [row] = await query(`SELECT HEX(CONVERT(${column} USING utf8mb4)) text FROM ${own}`);
+      members.push(Buffer.from(String(row?.["text"]), "hex").toString());
+      await query(`DELETE FROM ${own}`);
+    }
+    return members;
+  } finally {
+    await query(`DROP TEMPORARY TABLE ${own}`);
+  }
+}

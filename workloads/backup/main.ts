@@ -1,0 +1,237 @@
+/**
+ * Entry point of the backup bundle.
+ *
+ * Jobs run `backup.js COMMAND CONFIG`, where COMMAND is backup, snapshot, dump, restore, databases, exchange,
+ * init, move-in, clone, adopt, list or delete. The commands `archive` (the binary log archiver) and `link`
+ * (the replication link) run until they are terminated.
+ *
+ * CONFIG is a JSON file written by the controller (see api/wire/), or `-` for standard input. The result or
+ * the error is written as JSON to the termination message, and the exit code is 0 or 1.
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { ARCHIVE_ANNOTATION, type ArchiveState } from "../../api/wire/archiveState";
+import type { ArchiverConfig } from "../../api/wire/archive";
+import type { CloneJobConfig } from "../../api/wire/clone";
+import type { ReplicationLinkConfig } from "../../api/wire/link";
+import type { MigrationJobConfig } from "../../api/wire/externalServer";
+import type {
+  BackupJobConfig,
+  DatabaseRestoreConfig,
+  DumpJobConfig,
+  DumpManifest,
+  DatabaseSwapConfig,
+  InitJobConfig,
+  BackupJobResult,
+  BackupManifest,
+  RestoreJobConfig,
+  BackupStoreConfig,
+} from "../../api/wire/backups";
+import type { AdoptSnapshotConfig, SnapshotJobConfig } from "../../api/wire/snapshots";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { runArchiver } from "./archiver/archiver";
+import { extractBackupPaths } from "./catalog/layout";
+import { takePhysicalBackup, type BackupJobDependencies } from "./physical/backup";
+import { deleteStoredBackup, listStoreObjects } from "./physical/storedBackups";
+import { stageRestoredDatabases } from "./databases/stageDatabases";
+import { runDatabaseSwapStep } from "./databases/swapSteps";
+import { cloneCluster, type ClusterCloneResult } from "./physical/cloneCluster";
+import { adoptSnapshotVolume, type AdoptedVolumeResult } from "./physical/adopt";
+import { JobProgressReporter, createPodAnnotationWriter } from "./physical/progress";
+import { restorePhysicalBackup } from "./physical/restore";
+import { verifySnapshotBackup } from "./physical/snapshot";
+import { takeLogicalBackup } from "./dump/dump";
+import { runReplicationLink } from "../link/link";
+import { copyExternalServer } from "../migration/initialCopy";
+import { initialiseFromSql } from "./dump/init";
+import { findLogicalBackup, restoreLogicalBackup } from "./dump/restore";
+import { openBackupStore } from "./store/open";
+import { DEFAULT_STORE_LIMITS } from "./store/requests";
+
+/** Kubernetes limits a termination message to 4,096 bytes. */
+const MAX_MESSAGE_LENGTH = 3_000;
+/** The share of the termination message that account names may use. */
+const MAX_ACCOUNTS_LENGTH = 600;
+const TERMINATION_LOG = "/dev/termination-log";
+
+interface StoreCommandConfig {
+  readonly store: BackupStoreConfig;
+  /** For `delete`, the backup to delete. For `list`, the folder to list. */
+  readonly path?: string;
+  readonly parallel?: number;
+}
+
+const STORE_COMMANDS = {
+  async backup(config: BackupJobConfig, dependencies: BackupJobDependencies): Promise<BackupJobResult> {
+    return buildJobResult(config.path, await takePhysicalBackup(config, dependencies));
+  },
+  async snapshot(config: SnapshotJobConfig, dependencies: BackupJobDependencies): Promise<BackupJobResult> {
+    return buildJobResult(config.path, await verifySnapshotBackup(config, dependencies));
+  },
+  async dump(config: DumpJobConfig, dependencies: BackupJobDependencies): Promise<BackupJobResult> {
+    return buildJobResult(config.path, await takeLogicalBackup(config, dependencies));
+  },
+  async restore(config: RestoreJobConfig, dependencies: BackupJobDependencies): Promise<BackupJobResult> {
+    const found = await findLogicalBackup(config, dependencies);
+    if (found) {
+      const { gtids, accounts } = await restoreLogicalBackup(found, config, dependencies);
+      return { ...buildJobResult(found.path, { ...found.manifest, gtids }), ...summariseAccounts(accounts) };
+    }
+    const { path, manifest, gtids, restoredTo, accounts } = await restorePhysicalBackup(config, dependencies);
+    return {
+      ...buildJobResult(path, { ...manifest, gtids }),
+      ...(restoredTo !== undefined && { restoredTo }),
+      ...summariseAccounts(accounts),
+    };
+  },
+  async databases(
+    config: DatabaseRestoreConfig,
+    dependencies: BackupJobDependencies,
+  ): Promise<BackupJobResult> {
+    const { path, manifest, gtids, restoredTo } = await stageRestoredDatabases(config, dependencies);
+    return {
+      ...buildJobResult(path, { ...manifest, gtids }),
+      ...(restoredTo !== undefined && { restoredTo }),
+    };
+  },
+  async list({ path = "" }: StoreCommandConfig, { store }: BackupJobDependencies): Promise<object> {
+    const objects = await listStoreObjects(store, path);
+    const backups = extractBackupPaths(objects.map(({ key }) => key));
+    for (const each of backups) console.log(each);
+    return { backups: backups.length, bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0) };
+  },
+  async delete({ path }: StoreCommandConfig, { store }: BackupJobDependencies): Promise<object> {
+    if (path === undefined || path === "")
+      throw new Error("the delete command requires the path of a backup");
+    await deleteStoredBackup(store, path);
+    return {};
+  },
+} as const;
+
+function buildJobResult(path: string, manifest: BackupManifest | DumpManifest): BackupJobResult {
+  const { gtids, version, dataBytes, storedBytes, begunAt, endedAt } = manifest;
+  const summary = { path, version, dataBytes, storedBytes, begunAt, endedAt };
+  return gtids.length > MAX_MESSAGE_LENGTH ? summary : { ...summary, gtids };
+}
+
+/** Truncates the list of accounts so that it fits into the termination message. */
+function summariseAccounts(all: readonly string[] = []): { readonly accounts?: readonly string[] } {
+  const accounts = all.filter((_, at) => JSON.stringify(all.slice(0, at + 1)).length <= MAX_ACCOUNTS_LENGTH);
+  const left = all.length - accounts.length;
+  if (all.length === 0) return {};
+  return { accounts: left === 0 ? accounts : [...accounts, `and ${left} more`] };
+}
+
+type CommandDependencies = Pick<BackupJobDependencies, "progress" | "signal">;
+
+const log = (text: string): void => console.error(`${new Date().toISOString()} ${text}`);
+
+/** Commands that need no store or open it themselves. */
+const STANDALONE_COMMANDS = {
+  async init(config: InitJobConfig, dependencies: CommandDependencies): Promise<object> {
+    await initialiseFromSql(config, {
+      ...dependencies,
+      store: config.store && (await openBackupStore(config.store)),
+    });
+    return {};
+  },
+  async "move-in"(config: MigrationJobConfig, dependencies: CommandDependencies): Promise<object> {
+    await copyExternalServer(config, { ...dependencies, log });
+    return {};
+  },
+  clone: (config: CloneJobConfig, dependencies: CommandDependencies) =>
+    runBootstrapCommand(() => cloneCluster(config, dependencies)),
+  adopt: (config: AdoptSnapshotConfig, dependencies: CommandDependencies) =>
+    runBootstrapCommand(() => adoptSnapshotVolume(config, dependencies)),
+  exchange: (config: DatabaseSwapConfig, { signal }: CommandDependencies) =>
+    runDatabaseSwapStep(config, signal),
+  archive: (config: ArchiverConfig, { signal }: CommandDependencies) => archive(config, signal),
+  async link(config: ReplicationLinkConfig, { signal }: CommandDependencies): Promise<object> {
+    await runReplicationLink(config, { signal, log });
+    return {};
+  },
+} as const;
+
+const COMMANDS_WITHOUT_PROGRESS: readonly string[] = ["exchange", "archive", "link"];
+
+type Commands<Has> = Readonly<Record<string, (config: never, dependencies: Has) => Promise<object>>>;
+
+/** Looks up a command. A store command is wrapped so that its store is opened first. */
+function findCommand(name: string): Commands<CommandDependencies>[string] | undefined {
+  const run = (STORE_COMMANDS as Commands<BackupJobDependencies>)[name];
+  if (run === undefined) return (STANDALONE_COMMANDS as Commands<CommandDependencies>)[name];
+  return async (config: StoreCommandConfig, dependencies: CommandDependencies) => {
+    const store = await openBackupStore(config.store, {
+      ...DEFAULT_STORE_LIMITS,
+      atOnce: config.parallel ?? 1,
+    });
+    return run(config as never, { ...dependencies, store });
+  };
+}
+
+async function main([command = "", file]: readonly string[]): Promise<object> {
+  const run = findCommand(command);
+  if (run === undefined || file === undefined)
+    throw new Error(
+      `usage: backup.js ${Object.keys({ ...STORE_COMMANDS, ...STANDALONE_COMMANDS }).join("|")} CONFIG.json`,
+    );
+  const shutdown = new AbortController();
+  for (const signal of ["SIGTERM", "SIGINT"] as const)
+    process.once(signal, () => shutdown.abort(new Error(`the Job was terminated by ${signal}`)));
+  const config = JSON.parse(readFileSync(file === "-" ? 0 : file, "utf8")) as never;
+  const progress = new JobProgressReporter(createPodAnnotationWriter(process.env));
+  if (COMMANDS_WITHOUT_PROGRESS.includes(command)) progress.close();
+  return run(config, { progress, signal: shutdown.signal }).finally(() => progress.close());
+}
+
+async function runBootstrapCommand(
+  make: () => Promise<ClusterCloneResult & Partial<AdoptedVolumeResult>>,
+): Promise<BackupJobResult> {
+  const begunAt = new Date().toISOString();
+  const { path, gtids, version = "", dataBytes = 0, accounts } = await make();
+  const held = gtids.length > MAX_MESSAGE_LENGTH ? {} : { gtids };
+  const summary = { path, version, dataBytes, storedBytes: 0, begunAt, endedAt: new Date().toISOString() };
+  return { ...summary, ...held, ...summariseAccounts(accounts) };
+}
+
+/** Must be shorter than the pod's termination grace period of 30 s. */
+const FINAL_SEGMENT_TIMEOUT_MS = 20_000;
+
+/**
+ * Runs the archiver until the signal aborts, then stores a final segment if time allows. Otherwise the next
+ * archiver reads the missing transactions from the binary log.
+ */
+async function archive(config: ArchiverConfig, signal: AbortSignal): Promise<object> {
+  const deadline = new Promise<void>((resolve) => {
+    signal.addEventListener("abort", () => void setTimeout(resolve, FINAL_SEGMENT_TIMEOUT_MS));
+  });
+  const annotatePod = createPodAnnotationWriter(process.env, ARCHIVE_ANNOTATION);
+  let lastProblem: string | undefined;
+  const tell = (state: ArchiveState): Promise<void> => {
+    if (state.problem !== lastProblem)
+      console.error(`${state.at} ${state.problem ?? "binary log archiving has resumed"}`);
+    lastProblem = state.problem;
+    return annotatePod(state);
+  };
+  await Promise.race([runArchiver(config, { signal, reportState: tell }), deadline]);
+  return {};
+}
+
+function writeResult(result: object): void {
+  console.log(JSON.stringify(result));
+  try {
+    writeFileSync(process.env["PORPOISE_TERMINATION_LOG"] ?? TERMINATION_LOG, JSON.stringify(result));
+  } catch {
+    // The termination log does not exist outside a pod.
+  }
+}
+
+main(process.argv.slice(2)).then(
+  (result) => {
+    writeResult(result);
+    process.exit(0);
+  },
+  (error: unknown) => {
+    writeResult({ error: getErrorMessage(error).slice(0, MAX_MESSAGE_LENGTH) });
+    process.exit(1);
+  },
+);

@@ -1,0 +1,270 @@
+/**
+ * Restores a physical backup into a data directory and optionally replays archived binary logs up to a
+ * target. A restore succeeds only after mysqld has opened the data and found exactly the transactions in the
+ * manifest or replay plan.
+ */
+import { mkdir, rm, statfs } from "node:fs/promises";
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import type { RestoreJobConfig, RestoredDataMarker } from "../../../api/wire/backups";
+import { formatGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
+import { verifyManifestSignature, readBackupKey } from "../catalog/encryption";
+import { getClusterBackupFolder, joinObjectKey, describeMissingBackupParts } from "../catalog/layout";
+import { findRestoreIncompatibility } from "../catalog/restorable";
+import { REPLAY_BATCH_BYTES, getReplayLogDirectory, replayBinlogs } from "../replay/replay";
+import { planBinlogReplay, type PlannedBinlogReplay } from "../replay/planReplay";
+import { unpackDataDirectory } from "./tar";
+import type { BackupJobDependencies } from "./backup";
+import { assertDataKeyMatches } from "./encryptionKeyCheck";
+import { translateDiskError } from "./diskErrors";
+import {
+  findLatestPhysicalBackup,
+  listStoreObjects,
+  readBackupManifest,
+  type StoredPhysicalBackup,
+} from "./storedBackups";
+import { buildJobMysqldConfig, readMysqldBinaryVersion, type JobMysqldConfig } from "./mysqld";
+import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "./restoreMarker";
+import { inspectDataDirectory } from "./inspectData";
+import { createByteRateLimiter } from "./rateLimiter";
+import { CorruptBackupPartError, verifyBackupParts, readBackupParts } from "./parts";
+import { restoreSnapshotData } from "./snapshot";
+import {
+  assertVolumeEmpty,
+  clearStagedRestore,
+  RESERVED_VOLUME_FRACTION,
+  resolveRestoreDestination,
+} from "./target";
+import { createZstdDecompressor } from "./zstd";
+
+export interface PhysicalRestoreResult extends StoredPhysicalBackup {
+  /** The transactions in the restored data. */
+  readonly gtids: GtidText;
+  /** For a point-in-time recovery, the commit time of the last transaction. */
+  readonly restoredTo?: string;
+  /** The user accounts, as user@host. */
+  readonly accounts?: readonly string[];
+}
+
+interface RestorePlan extends PhysicalRestoreResult {
+  /** The binary logs to replay after the backup. Absent if only the backup is restored. */
+  readonly way?: PlannedBinlogReplay;
+}
+
+/**
+ * Fills the volume unless an earlier attempt has done so. After a failure the volume is empty, unless it was
+ * created from a snapshot.
+ */
+export async function restorePhysicalBackup(
+  config: RestoreJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<PhysicalRestoreResult> {
+  const key = await readBackupKey(config.key);
+  const target = resolveRestoreDestination(config);
+  if (config.beside === true) await clearStagedRestore(target);
+  const marker = await readRestoreMarker(target);
+  if (marker?.asked !== undefined && marker.asked === serialiseRequest(config))
+    return readEarlierResult(marker, dependencies);
+  const plan = await planRestore(config, { around: dependencies, key });
+  if (marker?.path === plan.path && config.to === undefined) return { ...plan, accounts: marker.accounts };
+  const partial = getPartialDatadir(target);
+  if (!isSnapshotVolume(config)) await removeLeftovers(partial, config);
+  const program = buildJobMysqldConfig(config, dependencies.signal);
+  await assertSuitable(plan, program, config);
+  await assertDataKeyMatches(plan.path, plan.manifest, config.encryption);
+  try {
+    const accounts = await restoreAndVerify(partial, plan, { config, around: dependencies, key, program });
+    const { path, manifest, gtids, restoredTo } = plan;
+    const { clusterId } = manifest;
+    await commitRestoredDatadir(target, {
+      path,
+      clusterId,
+      gtids,
+      restoredTo,
+      accounts,
+      asked: serialiseRequest(config),
+    });
+    return { ...plan, accounts };
+  } catch (error) {
+    dependencies.signal.throwIfAborted();
+    throw error;
+  } finally {
+    // On a snapshot's own volume the folder tells the next attempt that the volume has been used.
+    if (!isSnapshotVolume(config)) await rm(partial, { recursive: true, force: true });
+  }
+}
+
+/** Checks whether the target volume was itself created from the snapshot. */
+const isSnapshotVolume = ({ snapshot, data }: RestoreJobConfig): boolean => snapshot === data;
+
+/** Removes what a killed attempt left, including its binary logs, which use space that this attempt needs. */
+async function removeLeftovers(partial: string, { beside, data }: RestoreJobConfig): Promise<void> {
+  for (const left of [partial, getReplayLogDirectory(partial)])
+    await rm(left, { recursive: true, force: true });
+  if (beside !== true) await assertVolumeEmpty(data);
+}
+
+interface StoreAccess {
+  readonly around: BackupJobDependencies;
+  readonly key: Buffer | undefined;
+}
+
+interface RestoreAttempt extends StoreAccess {
+  readonly config: RestoreJobConfig;
+  readonly program: JobMysqldConfig;
+}
+
+/**
+ * @returns the user accounts
+ * @throws Error if the restored data does not match the plan
+ */
+async function restoreAndVerify(
+  partial: string,
+  plan: RestorePlan,
+  work: RestoreAttempt,
+): Promise<readonly string[]> {
+  const { config, around: dependencies, program } = work;
+  const missing = describeMissingBackupParts(
+    plan.path,
+    plan.manifest,
+    await listStoreObjects(dependencies.store, plan.path),
+  );
+  if (missing.length > 0) throw new Error(`${plan.path} cannot be restored: ${missing.join("; ")}`);
+  await restoreBaseData(partial, plan, work);
+  const pace = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
+  if (plan.way) await replayBinlogs(partial, { ...plan.way, program, around: dependencies, pace });
+  dependencies.progress.phase("checking");
+  const { gtids, accounts } = await inspectDataDirectory(program, partial, plan.manifest.options);
+  if (gtids !== plan.gtids)
+    throw new Error(
+      `the restored data contains ${gtids || "no transactions"}, but it should contain ${plan.gtids}`,
+    );
+  return accounts;
+}
+
+async function restoreBaseData(partial: string, plan: RestorePlan, work: RestoreAttempt): Promise<void> {
+  const { config, around: dependencies, program } = work;
+  const { data, snapshot } = config;
+  const { manifest } = plan;
+  const { snapshot: snapshotName } = manifest;
+  if ((snapshot === undefined) !== (snapshotName === undefined))
+    throw new Error(
+      snapshotName === undefined
+        ? `${plan.path} is not a snapshot backup, but the volume was created from a snapshot`
+        : `${plan.path} is a snapshot backup (VolumeSnapshot ${snapshotName}). Restore it by the name of its MySQLBackup, or set spec.storage.dataSource on a new cluster`,
+    );
+  if (snapshot !== undefined)
+    return restoreSnapshotData(
+      partial,
+      { data, snapshot },
+      { program, manifest, progress: dependencies.progress },
+    );
+  await mkdir(partial, { mode: 0o750 });
+  await fetchData(partial, plan, work);
+}
+
+/**
+ * Identifies a point-in-time request, so that a retry does not plan again against an archive that has grown
+ * since.
+ */
+const serialiseRequest = ({ path, clusterId, to, skipGtids }: RestoreJobConfig): string | undefined =>
+  to && JSON.stringify({ path, clusterId, to, skipGtids });
+
+async function readEarlierResult(
+  marker: RestoredDataMarker,
+  { store }: BackupJobDependencies,
+): Promise<PhysicalRestoreResult> {
+  const { path, gtids, restoredTo, accounts } = marker;
+  const manifest = await readBackupManifest(store, path);
+  if (manifest === undefined)
+    throw new Error(`the data was restored, but backup ${path} has since been deleted`);
+  return { path, manifest, gtids, accounts, ...(restoredTo !== undefined && { restoredTo }) };
+}
+
+async function planRestore(
+  config: RestoreJobConfig,
+  { around: dependencies, key }: StoreAccess,
+): Promise<RestorePlan> {
+  const { store } = dependencies;
+  if (config.to) {
+    const way = await planBinlogReplay(config, { store, key, signal: dependencies.signal });
+    const { base, gtids, restoredTo } = way.plan;
+    const restorePlan = { ...base, way, gtids: formatGtidSet(gtids) };
+    return { ...restorePlan, ...(restoredTo !== undefined && { restoredTo }) };
+  }
+  const found = await findBackup(config, dependencies);
+  const { path, manifest } = found;
+  verifyManifestSignature(path, manifest, key);
+  return { ...found, gtids: formatGtidSet(parseGtidSet(manifest.gtids)) };
+}
+
+async function findBackup(
+  config: RestoreJobConfig,
+  { store }: BackupJobDependencies,
+): Promise<StoredPhysicalBackup> {
+  const { path, clusterId } = config;
+  if (path === undefined || path === "") {
+    if (clusterId === undefined) throw new Error("a restore requires either a backup path or a cluster ID");
+    return findLatestPhysicalBackup(store, clusterId);
+  }
+  const manifest = await readBackupManifest(store, path);
+  if (manifest) return { path, manifest };
+  if (path === getClusterBackupFolder(path)) return findLatestPhysicalBackup(store, path);
+  throw new Error(`there is no backup at ${path}: it has no manifest`);
+}
+
+async function assertSuitable(
+  { path, manifest, way }: RestorePlan,
+  program: JobMysqldConfig,
+  config: RestoreJobConfig,
+): Promise<void> {
+  const { data, beside = false } = config;
+  const { bavail, blocks, bsize } = await statfs(data);
+  const problem = findRestoreIncompatibility(path, manifest, {
+    version: await readMysqldBinaryVersion(program),
+    freeBytes: isSnapshotVolume(config) ? Infinity : bavail * bsize,
+    // A live server on the same volume keeps writing during the restore.
+    spareBytes:
+      (beside ? RESERVED_VOLUME_FRACTION * blocks * bsize : 0) +
+      (way && way.plan.pieces.length > 0 ? REPLAY_BATCH_BYTES : 0),
+  });
+  if (problem !== undefined) throw new Error(problem);
+}
+
+async function fetchData(
+  target: string,
+  { path, manifest }: StoredPhysicalBackup,
+  { config, around: dependencies, key }: RestoreAttempt,
+): Promise<void> {
+  const { store, progress, signal } = dependencies;
+  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
+  progress.phase("fetching", manifest.storedBytes);
+  let current = "";
+  const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, (current = name)));
+  const stored = async function* (): AsyncGenerator<Buffer> {
+    for await (const chunk of readBackupParts(manifest.parts, { get, key })) {
+      await pace(chunk.length);
+      progress.add(chunk.length);
+      yield chunk;
+    }
+  };
+  try {
+    await pipeline(
+      Readable.from(stored(), { objectMode: false }),
+      createZstdDecompressor(),
+      (source: AsyncIterable<Buffer>) => unpackDataDirectory(source, target, manifest.dataBytes),
+      { signal },
+    );
+  } catch (error) {
+    signal.throwIfAborted();
+    const diskFailure = translateDiskError(error);
+    if (diskFailure) throw diskFailure;
+    // A corrupt part usually fails to decompress before its digest is checked, so check the digest now.
+    if (!(error instanceof CorruptBackupPartError))
+      await verifyBackupParts(
+        manifest.parts.filter(({ name }) => name === current),
+        get,
+      );
+    throw error;
+  }
+}

@@ -1,0 +1,88 @@
+/** Finds, reads and deletes backups in a store. */
+import type { BackupManifest } from "../../../api/wire/backups";
+import {
+  extractBackupPaths,
+  BASE_BACKUP_FOLDERS,
+  sortBackupPathsByAge,
+  joinObjectKey,
+  BACKUP_MANIFEST_FILE,
+} from "../catalog/layout";
+import { parseBackupManifest } from "../catalog/manifest";
+import { ObjectNotFoundError, type BackupObjectStore, type StoredObject } from "../store/store";
+
+export interface StoredPhysicalBackup {
+  readonly path: string;
+  readonly manifest: BackupManifest;
+}
+
+/** Lists a folder recursively. */
+export async function listStoreObjects(store: BackupObjectStore, folder: string): Promise<StoredObject[]> {
+  const found: StoredObject[] = [];
+  for await (const object of store.list(folder === "" ? "" : `${folder}/`)) found.push(object);
+  return found;
+}
+
+/** Reads a small object into a string. @throws ObjectNotFoundError */
+export async function readObjectText(store: BackupObjectStore, key: string): Promise<string> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of await store.get(key)) chunks.push(Buffer.from(chunk as Buffer));
+  return Buffer.concat(chunks).toString("utf8");
+}
+
+/**
+ * Reads the manifest of a physical or logical backup. Returns undefined if there is no backup at the path.
+ */
+export async function readManifestText(store: BackupObjectStore, path: string): Promise<string | undefined> {
+  return readObjectText(store, joinObjectKey(path, BACKUP_MANIFEST_FILE)).catch((error: unknown) => {
+    if (error instanceof ObjectNotFoundError) return undefined;
+    throw error;
+  });
+}
+
+/**
+ * @returns undefined if there is no backup at the path
+ * @throws InvalidManifestError
+ */
+export async function readBackupManifest(
+  store: BackupObjectStore,
+  path: string,
+): Promise<BackupManifest | undefined> {
+  const text = await readManifestText(store, path);
+  return text === undefined ? undefined : parseBackupManifest(path, text);
+}
+
+/** Returns the paths of a cluster's physical and snapshot backups, oldest first. */
+export async function listBaseBackupPaths(
+  store: BackupObjectStore,
+  clusterId: string,
+): Promise<readonly string[]> {
+  const objects = await Promise.all(
+    BASE_BACKUP_FOLDERS.map((folder) => listStoreObjects(store, joinObjectKey(clusterId, folder))),
+  );
+  return sortBackupPathsByAge(extractBackupPaths(objects.flat().map(({ key }) => key)));
+}
+
+/** @throws Error if the cluster has no physical backup */
+export async function findLatestPhysicalBackup(
+  store: BackupObjectStore,
+  clusterId: string,
+): Promise<StoredPhysicalBackup> {
+  // Lists only the `base` folder, because the archive next to it has thousands of objects.
+  const paths = extractBackupPaths(
+    (await listStoreObjects(store, joinObjectKey(clusterId, "base"))).map(({ key }) => key),
+  );
+  const newest = paths.at(-1); // Names start with a timestamp.
+  const manifest = newest === undefined ? undefined : await readBackupManifest(store, newest);
+  if (newest === undefined || manifest === undefined)
+    throw new Error(`the store has no backup of cluster ${clusterId}`);
+  return { path: newest, manifest };
+}
+
+/**
+ * Deletes the manifest first, so that an interrupted deletion does not leave something that looks like a
+ * backup.
+ */
+export async function deleteStoredBackup(store: BackupObjectStore, path: string): Promise<void> {
+  await store.delete([joinObjectKey(path, BACKUP_MANIFEST_FILE)]);
+  await store.delete((await listStoreObjects(store, path)).map(({ key }) => key));
+}

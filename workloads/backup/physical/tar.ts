@@ -1,0 +1,167 @@
+/** Packs a data directory into a tar stream and unpacks it. */
+import { createReadStream } from "node:fs";
+import { mkdir, readdir, stat } from "node:fs/promises";
+import { dirname, join, normalize } from "node:path";
+import { extract, pack, type Pack } from "tar-stream";
+import { writeFileWithBackgroundSync } from "../store/syncedFile";
+import { fsyncPath } from "../../../lib/fsyncPath";
+
+const CHUNK_BYTES = 2 ** 20;
+/** Files are synced concurrently, because a schema may have thousands of small ones. */
+const MAX_PENDING_SYNCS = 16;
+
+/**
+ * Files that belong to one server rather than to its data, or that every start recreates. A copied `auto.cnf`
+ * would give two servers the same UUID, and old doublewrite files would write stale pages into new data
+ * (docs/design/mysql.md, Clone).
+ */
+const SERVER_LOCAL_FILES =
+  /^(auto\.cnf|mysqld-auto\.cnf|.*\.pem|ib_buffer_pool|ibtmp\d+|#innodb_temp|#clone|#ib_.*dblwr|binlog\..*|relay\..*|.*\.(sock|lock|pid|err))$/;
+
+/** Checks a top-level name in the data directory. */
+export const isIncludedInBackup = (name: string): boolean => !SERVER_LOCAL_FILES.test(name);
+
+export interface DataDirectoryEntry {
+  /** The slash-separated path relative to the data directory. */
+  readonly name: string;
+  readonly bytes: number;
+  readonly isDirectory: boolean;
+}
+
+/** Lists everything to back up, with each folder before its contents. */
+export async function listDataDirectory(directory: string): Promise<DataDirectoryEntry[]> {
+  const found: DataDirectoryEntry[] = [];
+  const walk = async (below: string): Promise<void> => {
+    const all = await readdir(join(directory, below), { withFileTypes: true });
+    const names = all.sort((a, b) => (a.name < b.name ? -1 : 1));
+    for (const each of names) {
+      if (below === "" && !isIncludedInBackup(each.name)) continue;
+      const name = below === "" ? each.name : `${below}/${each.name}`;
+      if (each.isDirectory()) {
+        found.push({ name, bytes: 0, isDirectory: true });
+        await walk(name);
+      } else if (each.isFile())
+        found.push({ name, bytes: (await stat(join(directory, name))).size, isDirectory: false });
+      else
+        throw new Error(
+          `cannot back up ${join(directory, name)}: it is neither a regular file nor a directory`,
+        );
+    }
+  };
+  await walk("");
+  return found;
+}
+
+/** Streams the entries as a tar archive. The files must not change in the meantime. */
+export async function* packDataDirectory(
+  directory: string,
+  entries: readonly DataDirectoryEntry[],
+): AsyncGenerator<Buffer> {
+  const tar = pack();
+  const filling = writeEntries(tar, directory, entries).catch((error: unknown) =>
+    tar.destroy(error instanceof Error ? error : new Error(String(error))),
+  );
+  try {
+    yield* tar as AsyncIterable<Buffer>;
+  } finally {
+    tar.destroy(null);
+    await filling;
+  }
+}
+
+async function writeEntries(
+  tar: Pack,
+  directory: string,
+  entries: readonly DataDirectoryEntry[],
+): Promise<void> {
+  const closed = rejectOnClose(tar);
+  for (const { name, bytes, isDirectory } of entries) {
+    if (isDirectory) {
+      tar.entry({ name, type: "directory", mode: 0o750 });
+      continue;
+    }
+    let sink: ReturnType<Pack["entry"]> | undefined;
+    const taken = new Promise<void>((resolve, reject) => {
+      sink = tar.entry({ name, size: bytes, mode: 0o640 }, (error) => (error ? reject(error) : resolve()));
+    });
+    taken.catch(() => undefined);
+    const file = createReadStream(join(directory, name), { highWaterMark: CHUNK_BYTES });
+    for await (const chunk of file)
+      if (sink?.write(chunk) === false) await Promise.race([waitForDrain(sink), closed]);
+    sink?.end(null);
+    await Promise.race([taken, closed]);
+  }
+  tar.finalize();
+}
+
+interface Emitter {
+  once(event: "drain" | "close", listener: () => void): unknown;
+}
+
+const waitForDrain = (stream: Emitter): Promise<void> =>
+  new Promise((resolve) => stream.once("drain", () => resolve()));
+
+/** Rejects when the stream closes, because it will never drain after that. */
+function rejectOnClose(stream: Emitter): Promise<never> {
+  const closed = new Promise<never>((_, reject) => {
+    stream.once("close", () => reject(new Error("the tar stream was closed prematurely")));
+  });
+  closed.catch(() => undefined);
+  return closed;
+}
+
+/**
+ * Unpacks into an empty directory and syncs everything to disk.
+ * @throws Error if an entry is outside the directory or the files exceed `maxBytes` in total
+ */
+export async function unpackDataDirectory(
+  source: AsyncIterable<Buffer>,
+  directory: string,
+  maxBytes: number,
+): Promise<void> {
+  const tar = extract();
+  const feeding = feed(source, tar);
+  feeding.catch((error: Error) => tar.destroy(error));
+  const folders = new Set([directory]);
+  const pendingSyncs: Promise<void>[] = [];
+  let bytes = 0;
+  for await (const entry of tar) {
+    const { name, type, size = 0 } = entry.header;
+    const path = resolveEntryPath(directory, name);
+    bytes += size;
+    if (bytes > maxBytes)
+      throw new Error(
+        `the backup contains more than the ${maxBytes} bytes stated in its manifest. It may have been tampered with, so restore another backup`,
+      );
+    if (type === "directory") {
+      await mkdir(path, { recursive: true, mode: 0o750 });
+      entry.resume();
+    } else if (type === "file") {
+      await mkdir(dirname(path), { recursive: true, mode: 0o750 });
+      pendingSyncs.push(
+        (await writeFileWithBackgroundSync(path, entry as AsyncIterable<Buffer>, 0o640)).onDisk,
+      );
+      if (pendingSyncs.length > MAX_PENDING_SYNCS) await pendingSyncs.shift();
+    } else
+      throw new Error(
+        `the backup contains ${name} of type ${String(type)}, but only files and directories are allowed`,
+      );
+    folders.add(dirname(path));
+  }
+  await feeding;
+  await Promise.all(pendingSyncs);
+  for (const folder of folders) await fsyncPath(folder);
+}
+
+function resolveEntryPath(directory: string, name: string): string {
+  const inside = normalize(name);
+  if (inside.startsWith("/") || inside.split("/").includes(".."))
+    throw new Error(`the backup contains a path outside the data directory: ${name}`);
+  return join(directory, inside);
+}
+
+async function feed(source: AsyncIterable<Buffer>, tar: ReturnType<typeof extract>): Promise<void> {
+  const closed = rejectOnClose(tar);
+  for await (const chunk of source) if (!tar.write(chunk)) await Promise.race([waitForDrain(tar), closed]);
+  tar.end(null);
+}

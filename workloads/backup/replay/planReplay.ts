@@ -1,0 +1,136 @@
+/** Reads a cluster's backups and archive from the store and plans a point-in-time recovery with them. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { RestoreJobConfig, RestoreTarget } from "../../../api/wire/backups";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { parseGtidSet } from "../../../api/mysql/gtid";
+import { verifyManifestSignature, BackupKeyError } from "../catalog/encryption";
+import { getClusterBackupFolder, isSingleBackupPath, describeMissingBackupParts } from "../catalog/layout";
+import { InvalidManifestError } from "../catalog/manifest";
+import {
+  listBaseBackupPaths,
+  listStoreObjects,
+  readBackupManifest,
+  type StoredPhysicalBackup,
+} from "../physical/storedBackups";
+import type { BackupObjectStore } from "../store/store";
+import {
+  planPointInTimeRecovery,
+  type PointInTimeRecoveryPlan,
+  type BaseBackupCandidates,
+  type UnusableBackup,
+} from "./plan";
+import { openBinlogArchive, type StoredBinlogArchive } from "./storedArchive";
+
+export interface PlannedBinlogReplay {
+  readonly plan: PointInTimeRecoveryPlan;
+  readonly archive: StoredBinlogArchive;
+}
+
+interface StoreAccess {
+  readonly store: BackupObjectStore;
+  readonly key: Buffer | undefined;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * The archive lags by one interval, so a recent target may not be archived yet. The restore waits this long
+ * for it.
+ */
+const ARCHIVE_WAIT_MS = 120_000;
+const POLL_INTERVAL_MS = 5_000;
+
+/**
+ * Only reads from the store. @throws Error explaining why the target is unreachable and what can be restored
+ * instead
+ */
+export async function planBinlogReplay(
+  config: RestoreJobConfig,
+  access: StoreAccess,
+): Promise<PlannedBinlogReplay> {
+  const { path = config.clusterId ?? "", to, skipGtids = "" } = config;
+  if (path === "") throw new Error("a restore requires either a backup path or a cluster ID");
+  const folder = getClusterBackupFolder(path);
+  const archive = await waitForArchive(
+    to?.time,
+    () => openBinlogArchive(access.store, folder, access.key),
+    access,
+  );
+  if (archive.numbers.length === 0 && archive.reached === undefined)
+    throw new Error(
+      `the store has no archived binary logs of cluster ${folder}, so point-in-time recovery is not possible. Remove "to" to restore only a backup`,
+    );
+  const candidates = await listCandidates(path, folder, access);
+  const plan = await planPointInTimeRecovery(archive, candidates, {
+    to: to ?? {},
+    skip: parseGtidSet(skipGtids),
+  });
+  plan.pieces.forEach(archive.assertOpens);
+  if (targetsEndOfArchive(to)) archive.assertEnd();
+  const missing = archive.describeMissingData(plan.pieces);
+  if (missing.length > 0)
+    throw new Error(`the binary log archive is incomplete: ${missing.slice(0, 5).join("; ")}`);
+  return { plan, archive };
+}
+
+/** Without an explicit target, missing segments at the end of the archive would go unnoticed. */
+const targetsEndOfArchive = ({ time, gtid, beforeGtid }: RestoreTarget = {}): boolean =>
+  [time, gtid, beforeGtid].every((one) => one === undefined);
+
+/**
+ * Opens the archive once it has reached the target time or the wait has timed out. In the latter case,
+ * planning reports how far the archive reaches.
+ */
+async function waitForArchive(
+  time: string | undefined,
+  open: () => Promise<StoredBinlogArchive>,
+  { signal }: StoreAccess,
+): Promise<StoredBinlogArchive> {
+  const begun = Date.now();
+  for (;;) {
+    const archive = await open();
+    const at = Date.parse(archive.reached?.at ?? "");
+    const isBehind = time !== undefined && Date.parse(time) > at && at > begun - ARCHIVE_WAIT_MS;
+    if (!isBehind || Date.now() - begun > ARCHIVE_WAIT_MS) return archive;
+    await sleep(POLL_INTERVAL_MS, undefined, { signal });
+  }
+}
+
+/** Lists the named backup, or all of the cluster's backups. */
+async function listCandidates(
+  path: string,
+  folder: string,
+  access: StoreAccess,
+): Promise<BaseBackupCandidates> {
+  if (isSingleBackupPath(path)) return { paths: [path], read: (one) => readBackup(one, access) };
+  const read = async (one: string): Promise<StoredPhysicalBackup | UnusableBackup> => {
+    const found = await readBackup(one, access);
+    // A snapshot cannot be chosen here, because its volume must be mounted before the Job starts.
+    const isSnapshot = !("problem" in found) && found.manifest.snapshot !== undefined;
+    return isSnapshot
+      ? {
+          problem: `backup ${one} is a volume snapshot, which must be restored by the name of its MySQLBackup`,
+        }
+      : found;
+  };
+  return { paths: await listBaseBackupPaths(access.store, folder), read };
+}
+
+/** Returns a problem instead of throwing, because an older backup may still be usable. */
+async function readBackup(
+  path: string,
+  { store, key }: StoreAccess,
+): Promise<StoredPhysicalBackup | UnusableBackup> {
+  try {
+    const manifest = await readBackupManifest(store, path);
+    if (manifest === undefined) return { problem: `${path} has no manifest, so it is not a backup` };
+    verifyManifestSignature(path, manifest, key);
+    const missing = describeMissingBackupParts(path, manifest, await listStoreObjects(store, path));
+    return missing.length > 0
+      ? { problem: `backup ${path} is incomplete: ${missing.join("; ")}` }
+      : { path, manifest };
+  } catch (error) {
+    if (error instanceof InvalidManifestError || error instanceof BackupKeyError)
+      return { problem: `backup ${path} cannot be used: ${getErrorMessage(error)}` };
+    throw error;
+  }
+}

@@ -1,0 +1,222 @@
+/**
+ * Streams an external server's binary log to one replica, event by event, because MySQL 5.7 does not record
+ * transaction lengths. As in liveFeed.ts, only committed transactions are sent, although MariaDB and MySQL
+ * without GTIDs do not distinguish committed from logged. The replica's own filter excludes the source's
+ * accounts (agent/site/sql.ts).
+ */
+import {
+  BINLOG_EVENT,
+  parseBinlogEventHeader,
+  parseGtidEvent,
+  hasEventChecksums,
+  EVENT_HEADER_BYTES,
+  BINLOG_MAGIC,
+} from "../../api/mysql/binlog";
+import { EVENT_CHECKSUM_BYTES, readQueryDatabase, findQueryTextOffset } from "../../api/mysql/events";
+import { EMPTY_GTID_SET, type GtidSet } from "../../api/mysql/gtid";
+import type { ExternalLinkSource } from "../../api/wire/link";
+import { BINLOG_CONTROL_EVENT_TYPES, type BinlogEventChunk } from "../backup/archiver/events";
+import { encodeBinlogDumpGtidCommand, encodeBinlogDumpCommand } from "../backup/archiver/encode";
+import { BinlogStream, BINLOG_READER_SERVER_ID, getConnectionSocket } from "../backup/archiver/source";
+import { rewriteDefiner } from "../migration/definer";
+import { formatMariadbGtid, findMariadbResumePosition } from "../migration/mariadb";
+import { targetsExcludedDatabase } from "../migration/databaseFilter";
+import { findLastBinlogAnchor, type ExternalBinlogPosition } from "../migration/positions";
+import { ExternalServerSession } from "../migration/server";
+import { readEventHeaderFields, buildQueryEvent, replaceEventTail } from "./events";
+import type { LiveBinlogFeedOptions } from "./liveFeed";
+import { MariadbBinlogTranslator } from "./mariadb";
+import { SyntheticGtidAssigner } from "./gtidAssigner";
+import type { ExternalCommitTracker } from "./externalCommits";
+import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
+
+type Options = Pick<LiveBinlogFeedOptions, "known" | "out" | "signal"> &
+  ExternalLinkSource & { readonly log: ExternalCommitTracker };
+
+const QUERY_TIMEOUT_MS = 15_000;
+/** The link inspects statements and all MariaDB events, and holds several copies of each in memory. */
+const MAX_INSPECTED_EVENT_BYTES = 32 * 2 ** 20;
+/** Uses the variable names from before MySQL 8.0.26. The period is in nanoseconds. */
+const LEGACY_DUMP_SETTINGS = "SET @master_binlog_checksum = 'CRC32', @master_heartbeat_period = 5000000000";
+
+/**
+ * An event that is being received. `left` counts the bytes still to arrive, and `gathered` buffers an
+ * inspected event.
+ */
+interface PendingEvent {
+  left: number;
+  readonly gathered?: Buffer[];
+  /** Whether the replica already has the event. */
+  readonly isDropped?: boolean;
+}
+
+export class ExternalBinlogFeed {
+  known: GtidSet = EMPTY_GTID_SET;
+  private readonly out: BinlogSender;
+  private readonly mariadb: MariadbBinlogTranslator | undefined;
+  private numbering: SyntheticGtidAssigner | undefined;
+  private pending: PendingEvent | undefined;
+
+  private constructor(
+    private readonly options: Options,
+    private readonly sourceServer: ExternalServerSession,
+    private readonly identity: string,
+  ) {
+    this.out = options.out;
+    if (sourceServer.isMariadb)
+      this.mariadb = new MariadbBinlogTranslator(findMariadbResumePosition(options.known));
+  }
+
+  /** Runs until the source fails or the signal is aborted, and then rejects. */
+  static async run(options: Options): Promise<never> {
+    const sourceServer = await ExternalServerSession.connectToAny(options.outside, QUERY_TIMEOUT_MS);
+    try {
+      const feed = new ExternalBinlogFeed(options, sourceServer, await sourceServer.identify());
+      const dump = await feed.beginDump();
+      return await feed.forward(dump).finally(() => dump.close());
+    } finally {
+      sourceServer.close();
+    }
+  }
+
+  async ask(): Promise<void> {
+    this.known = await this.sourceServer.readCommittedGtids();
+  }
+
+  private async beginDump(): Promise<BinlogStream> {
+    const { options, sourceServer: asked } = this;
+    const { settings, command } = await this.buildDumpRequest();
+    const server = await ExternalServerSession.connect(options.outside, asked.endpoint, QUERY_TIMEOUT_MS);
+    const ask = (sql: string) => server.row(settings).then(() => server.row(sql));
+    const wanted = { identity: asked.identity, aboutFiles: true };
+    const dump = await BinlogStream.fromConnection(
+      { queryRow: ask, socket: getConnectionSocket(server.connection) },
+      command,
+      wanted,
+    );
+    if (dump.uuid === this.identity) return dump;
+    dump.close();
+    throw new Error("the source address reaches more than one server: use the address of a single server");
+  }
+
+  /** Builds the request for everything that the replica is missing. */
+  private async buildDumpRequest(): Promise<{ readonly settings: string; readonly command: Buffer }> {
+    const { known } = this.options;
+    const anchor = findLastBinlogAnchor(known);
+    if (anchor) return { settings: LEGACY_DUMP_SETTINGS, command: await this.numberFrom(anchor) };
+    await this.ask();
+    if (this.mariadb) {
+      const position = findMariadbResumePosition(known).map(formatMariadbGtid).join(",");
+      const settings = `${LEGACY_DUMP_SETTINGS}, @mariadb_slave_capability = 4, @slave_connect_state = '${position}'`;
+      // MariaDB uses COM_BINLOG_DUMP without a file name, and takes the position from the session.
+      return { settings, command: encodeBinlogDumpCommand("", BINLOG_MAGIC.length, BINLOG_READER_SERVER_ID) };
+    }
+    // A server without GTID tag support cannot parse a set that contains tags.
+    const plain = new Map([...known].filter(([source]) => !source.includes(":") || this.known.has(source)));
+    return {
+      settings: LEGACY_DUMP_SETTINGS,
+      command: encodeBinlogDumpGtidCommand(plain, BINLOG_READER_SERVER_ID),
+    };
+  }
+
+  /** @returns the command that requests the log from the anchor onwards */
+  private async numberFrom(anchor: ExternalBinlogPosition): Promise<Buffer> {
+    const { base, server } = await this.sourceServer.readBinlogEnd();
+    if (server !== anchor.server)
+      throw new Error(
+        "the source is not the server that was copied, and replication cannot switch servers without GTIDs",
+      );
+    this.options.log.numbering = this.numbering = new SyntheticGtidAssigner(anchor, this.options.known);
+    return encodeBinlogDumpCommand(
+      `${base}.${String(anchor.file).padStart(6, "0")}`,
+      anchor.position,
+      BINLOG_READER_SERVER_ID,
+    );
+  }
+
+  private async forward(dump: BinlogStream): Promise<never> {
+    for (;;) {
+      this.options.signal.throwIfAborted();
+      for (const sent of await dump.read(LINK_HEARTBEAT_INTERVAL_MS / 2)) await this.handleEvent(sent);
+      if (this.pending === undefined || this.pending.isDropped === true) await this.out.sendHeartbeat();
+    }
+  }
+
+  private async handleEvent(sent: BinlogEventChunk): Promise<void> {
+    if (sent.type === undefined) return this.continueEvent(sent.bytes);
+    const { numbering } = this;
+    const { type, event } = sent;
+    if (type === BINLOG_EVENT.rotate) return numbering?.rotate(event);
+    if (type === BINLOG_EVENT.formatDescription) await this.beginLog(event);
+    else if (!BINLOG_CONTROL_EVENT_TYPES.has(type)) await this.beginTransaction(type, event);
+    numbering?.advancePosition(event);
+  }
+
+  private async beginLog(original: Buffer): Promise<void> {
+    if (!hasEventChecksums(original.subarray(EVENT_HEADER_BYTES)))
+      throw new Error("the source's log has no checksums: binlog_checksum must stay CRC32");
+    const description = this.mariadb?.translateFormatDescription(original) ?? original;
+    await this.out.beginLog(description);
+    this.count(description);
+    for (const event of this.numbering?.begin(original) ?? []) await this.send(event);
+  }
+
+  private async beginTransaction(type: number, original: Buffer): Promise<void> {
+    if (this.numbering) {
+      for (const event of this.numbering.next(original)) await this.send(event);
+      return;
+    }
+    if (type === BINLOG_EVENT.anonymous)
+      throw new Error("the source committed a transaction without a GTID: gtid_mode must stay ON");
+    const waiting = { signal: this.options.signal, beat: () => this.out.sendHeartbeat() };
+    await waitUntilCommitted(this, parseGtidEvent(type, original.subarray(EVENT_HEADER_BYTES)), waiting);
+    await this.send(original);
+  }
+
+  private count(header: Buffer): void {
+    this.out.advancePosition(parseBinlogEventHeader(header).length, header.readUInt32LE(13));
+  }
+
+  private beginEvent(header: Buffer): PendingEvent {
+    const { type, length } = parseBinlogEventHeader(header);
+    this.numbering?.advancePosition(header);
+    if (this.numbering?.isKnown === true) return { left: length, isDropped: true };
+    const isInspected =
+      (type === BINLOG_EVENT.query || this.mariadb !== undefined) && length <= MAX_INSPECTED_EVENT_BYTES;
+    if (isInspected) return { left: length, gathered: [] };
+    if (this.mariadb) throw new Error("MariaDB sent a row larger than 32 MiB, which cannot be replicated");
+    this.count(header);
+    return { left: length };
+  }
+
+  /** An event's header always arrives as a separate chunk. */
+  private async continueEvent(bytes: Buffer): Promise<void> {
+    const pending = (this.pending ??= this.beginEvent(bytes));
+    pending.left -= bytes.length;
+    if (pending.gathered) pending.gathered.push(bytes);
+    else if (pending.isDropped !== true) await this.out.stream(bytes);
+    if (pending.left > 0) return;
+    this.pending = undefined;
+    if (pending.gathered === undefined) return;
+    const whole = Buffer.concat(pending.gathered);
+    for (const event of this.mariadb?.translate(whole) ?? [whole])
+      for (const rewritten of event.readUInt8(4) === BINLOG_EVENT.query
+        ? this.rewriteQueryEvent(event)
+        : [event])
+        await this.send(rewritten);
+  }
+
+  private rewriteQueryEvent(event: Buffer): readonly Buffer[] {
+    const { destination } = this.options;
+    const text = event.subarray(findQueryTextOffset(event), -EVENT_CHECKSUM_BYTES);
+    if (targetsExcludedDatabase(text.toString("utf8", 0, 4_096), readQueryDatabase(event), destination))
+      return ["BEGIN", "COMMIT"].map((sql) => buildQueryEvent(readEventHeaderFields(event), sql));
+    const rewritten = rewriteDefiner(text, destination);
+    return [rewritten === text ? event : replaceEventTail(event, findQueryTextOffset(event), rewritten)];
+  }
+
+  private async send(event: Buffer): Promise<void> {
+    await this.out.stream(event);
+    this.count(event);
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * The replication link reads the source's binary log and serves it to this cluster's primary, which connects
+ * as an ordinary MySQL replica. Only the link knows the source's address, account and CA.
+ */
+import { randomUUID } from "node:crypto";
+import { createServer, type Socket } from "node:net";
+import { once } from "node:events";
+import { getErrorMessage } from "../../lib/errorMessage";
+import type { ReplicationLinkConfig } from "../../api/wire/link";
+import { BinlogStreamError } from "../backup/archiver/events";
+import { ExternalBinlogFeed } from "./externalFeed";
+import { ExternalCommitTracker } from "./externalCommits";
+import { SERVER_LOST_ERRNO, framePackets, buildErrorPacket } from "./packets";
+import { LinkQueryHandler } from "./agentQueries";
+import { acceptReplicaConnection } from "./receiver";
+import { BinlogSender } from "./sender";
+import { ClusterBinlogFeed } from "./clusterFeed";
+
+/** One less than the ID with which the source's log is read (source.ts). No member uses either ID. */
+const SERVER_ID = 4_294_967_294;
+/** A replica does not retry after this error. It retries automatically after any other. */
+const PURGED = 1236;
+/** Beyond this the oldest is closed. Refusing the newest would let idle connections lock the replica out. */
+const MAX_UNAUTHENTICATED = 64;
+
+export interface LinkDependencies {
+  readonly signal: AbortSignal;
+  log(text: string): void;
+}
+
+interface Link {
+  readonly uuid: string;
+  /** Set if the source is another Porpoise cluster. */
+  readonly feed: ClusterBinlogFeed | undefined;
+  readonly log: ExternalCommitTracker;
+  /** Connections that have not logged in yet, oldest first. */
+  readonly unauthenticated: Set<Socket>;
+}
+
+/** Resolves when the signal is aborted. */
+export async function runReplicationLink(
+  config: ReplicationLinkConfig,
+  { signal, log }: LinkDependencies,
+): Promise<void> {
+  const feed = "outside" in config ? undefined : new ClusterBinlogFeed(config);
+  const link = {
+    uuid: randomUUID(),
+    feed,
+    log: new ExternalCommitTracker(),
+    unauthenticated: new Set<Socket>(),
+  };
+  const sockets = new Set<Socket>();
+  const listener = createServer((socket) => {
+    sockets.add(socket);
+    limitUnauthenticated(link.unauthenticated, socket);
+    socket.setNoDelay(true);
+    socket.on("error", () => undefined);
+    socket.on("close", () => sockets.delete(socket));
+    void serve(socket, config, link)
+      .catch((error: unknown) => {
+        // Kubernetes probes send no data and are not logged.
+        if (socket.bytesRead > 0) log(getErrorMessage(error));
+      })
+      .finally(() => socket.destroy());
+  });
+  listener.listen(config.listen);
+  await once(listener, "listening");
+  log(`listening on port ${config.listen.port}`);
+  if (!signal.aborted) await once(signal, "abort");
+  listener.close();
+  for (const socket of sockets) socket.destroy();
+}
+
+function limitUnauthenticated(sockets: Set<Socket>, newest: Socket): void {
+  sockets.add(newest);
+  newest.on("close", () => sockets.delete(newest));
+  const [oldest] = sockets;
+  if (!oldest || sockets.size <= MAX_UNAUTHENTICATED) return;
+  sockets.delete(oldest);
+  oldest.destroy();
+}
+
+async function serve(
+  socket: Socket,
+  config: ReplicationLinkConfig,
+  { uuid, feed, log, unauthenticated }: Link,
+): Promise<void> {
+  const disconnected = new AbortController();
+  socket.on("close", () => disconnected.abort(new Error("the replica disconnected")));
+  const questions = new LinkQueryHandler(config, feed, log.committed);
+  const server = { uuid, id: SERVER_ID, seconds: 0, ask: (text: string) => questions.answer(text) };
+  const request = await acceptReplicaConnection(socket, config.own, server, () =>
+    unauthenticated.delete(socket),
+  ).finally(() => questions.close());
+  if (request === undefined) return;
+  const { socket: to, known } = request;
+  to.on("close", () => disconnected.abort(new Error("the replica disconnected")));
+  to.resume(); // The replica sends nothing more, but its disconnect must be noticed.
+  const options = { known, serverId: SERVER_ID, to, signal: disconnected.signal };
+  try {
+    if ("outside" in config)
+      await ExternalBinlogFeed.run({ ...options, ...config, log, out: new BinlogSender(options) });
+    else await feed?.run(options);
+  } catch (error) {
+    // In the middle of an event, the replica reads this packet as event data and reconnects.
+    const errno = error instanceof BinlogStreamError && error.errno === PURGED ? PURGED : SERVER_LOST_ERRNO;
+    if (!to.destroyed) to.end(framePackets(1, [buildErrorPacket(errno, getErrorMessage(error))]));
+    throw error;
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Continuously streams to one replica the committed transactions that it is missing, in log order. A
+ * transaction is held back until a majority of the source's members has it, because the source could still
+ * discard it and it could not be undone here (docs/design/protocol.md, Standby clusters).
+ *
+ * The feed stores nothing. After a failure on either side, the replica reconnects with its current GTID set.
+ */
+import { BINLOG_EVENT, EVENT_HEADER_BYTES, parseTransactionHeader } from "../../api/mysql/binlog";
+import type { InternalAccountNames } from "../../api/mysql/events";
+import type { GtidSet } from "../../api/mysql/gtid";
+import type { BinlogEventChunk } from "../backup/archiver/events";
+import { CommittedGtidPoller } from "../backup/archiver/committedGtidPoller";
+import { BinlogStream, type BinlogSourceEndpoint } from "../backup/archiver/source";
+import { emptyIfClusterLocal, MAX_INSPECTED_TRANSACTION_BYTES } from "./localTransactions";
+import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
+
+export interface LiveBinlogFeedOptions {
+  readonly where: BinlogSourceEndpoint;
+  /** The transactions that the replica already has. */
+  readonly known: GtidSet;
+  readonly agents: InternalAccountNames;
+  readonly out: BinlogSender;
+  /** Aborted when the replica disconnects. */
+  readonly signal: AbortSignal;
+}
+
+interface PendingTransaction {
+  /** The number of bytes still to arrive. */
+  left: number;
+  /** The bytes received so far. Only small transactions are buffered. */
+  readonly gathered?: Buffer[];
+}
+
+export class LiveBinlogFeed {
+  private pending: PendingTransaction | undefined;
+  private readonly out: BinlogSender;
+
+  private constructor(
+    private readonly options: LiveBinlogFeedOptions,
+    private readonly dump: BinlogStream,
+    private readonly committed: CommittedGtidPoller,
+  ) {
+    this.out = options.out;
+  }
+
+  /** Runs until the source fails or the signal is aborted, and then rejects. */
+  static async run(options: LiveBinlogFeedOptions): Promise<never> {
+    const committed = await CommittedGtidPoller.open(options.where);
+    try {
+      const dump = await BinlogStream.begin(options.where, options.known);
+      try {
+        committed.assertSameServer(dump.uuid);
+        return await new LiveBinlogFeed(options, dump, committed).forward();
+      } finally {
+        dump.close();
+      }
+    } finally {
+      committed.close();
+    }
+  }
+
+  private async forward(): Promise<never> {
+    const { signal } = this.options;
+    for (;;) {
+      signal.throwIfAborted();
+      for (const sent of await this.dump.read(LINK_HEARTBEAT_INTERVAL_MS / 2)) await this.handleEvent(sent);
+      await this.sendHeartbeat();
+    }
+  }
+
+  /** No heartbeat is sent during a transaction, whose own bytes keep the connection alive. */
+  private async sendHeartbeat(): Promise<void> {
+    if (this.pending === undefined) await this.out.sendHeartbeat();
+  }
+
+  private async handleEvent(sent: BinlogEventChunk): Promise<void> {
+    if (sent.type === BINLOG_EVENT.formatDescription) return this.out.beginLog(sent.event);
+    if (sent.type !== undefined) return this.beginTransaction(sent.type, sent.event);
+    await this.continueTransaction(sent.bytes);
+  }
+
+  private async beginTransaction(type: number, event: Buffer): Promise<void> {
+    if (type === BINLOG_EVENT.anonymous || this.pending !== undefined)
+      throw new Error("the source sent a transaction that has no GTID or starts inside another transaction");
+    const { gtid, bytes } = parseTransactionHeader(type, event.subarray(EVENT_HEADER_BYTES));
+    await waitUntilCommitted(this.committed, gtid, {
+      signal: this.options.signal,
+      beat: () => this.sendHeartbeat(),
+    });
+    // The position field has four bytes, but a log can be longer than 4 GiB.
+    this.out.position = (event.readUInt32LE(13) - event.length + bytes) % 2 ** 32;
+    this.pending = { left: bytes, ...(bytes <= MAX_INSPECTED_TRANSACTION_BYTES && { gathered: [] }) };
+    await this.continueTransaction(event);
+  }
+
+  private async continueTransaction(bytes: Buffer): Promise<void> {
+    const { pending: coming } = this;
+    if (coming === undefined || bytes.length > coming.left)
+      throw new Error("the source sent events outside a transaction");
+    coming.left -= bytes.length;
+    if (coming.gathered === undefined) await this.out.stream(bytes);
+    else coming.gathered.push(bytes);
+    if (coming.left > 0) return;
+    this.pending = undefined;
+    if (coming.gathered)
+      await this.out.stream(emptyIfClusterLocal(Buffer.concat(coming.gathered), this.options.agents));
+  }
+}

@@ -1,0 +1,214 @@
+/**
+ * Translates MariaDB's binary log into the MySQL 5.7 format, because MySQL cannot read MariaDB's GTID or row
+ * events. The state lasts for one connection. Pure.
+ *
+ * Sources: MariaDB's "Replication Protocol", and logs written by MariaDB 10.11.
+ */
+import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
+import { EVENT_CHECKSUM_BYTES, readQueryText } from "../../api/mysql/events";
+import { formatMariadbGtid, encodeMariadbSourceUuid, type MariadbGtid } from "../migration/mariadb";
+import { buildBinlogEvent, readEventHeaderFields, buildQueryEvent } from "./events";
+
+const MARIADB_GTID_EVENT = 162;
+/** Row annotations, checkpoints, GTID lists and start-encryption events. */
+const DROPPED_EVENTS: ReadonlySet<number> = new Set([160, 161, 163, 164]);
+/** Statement context (INTVAR, RAND, USER_VAR), commits, table maps and incidents. */
+const COMPATIBLE_EVENTS: ReadonlySet<number> = new Set([
+  5,
+  13,
+  14,
+  BINLOG_EVENT.commit,
+  BINLOG_EVENT.tableMap,
+  26,
+]);
+const ROW_EVENT_TYPES: Readonly<Record<number, number>> = {
+  23: BINLOG_EVENT.insert,
+  24: BINLOG_EVENT.update,
+  25: BINLOG_EVENT.delete,
+};
+const FLAG = { standalone: 1, inGroup: 2, ddl: 32, xa: 64 | 128 } as const;
+
+/** Account statements are dropped. MySQL cannot even parse some of them. */
+const ACCOUNT_STATEMENT =
+  /^\s*(\/\*.*?\*\/\s*)*((CREATE(\s+OR\s+REPLACE)?|ALTER|DROP|RENAME)\s+(USER|ROLE)|GRANT|REVOKE|SET\s+(PASSWORD|DEFAULT\s+ROLE)|FLUSH)\b/is;
+
+/** The post-header length of each event type in MySQL 5.7. */
+const POST_HEADER_LENGTHS = [
+  ...[56, 13, 0, 8, 0, 18, 0, 4, 4, 4, 4, 18, 0, 0, 95, 0, 4, 26, 8, 0, 0, 0, 8, 8, 8, 2, 0, 0, 0],
+  ...[10, 10, 10, 42, 42, 0, 18, 52, 0],
+];
+
+export class MariadbBinlogTranslator {
+  private readonly last: Map<number, number>;
+  /** A transaction whose GTID has not been sent yet, because that depends on its first event. */
+  private begun: { readonly gtid: MariadbGtid; readonly flags: number; readonly group: string } | undefined;
+  /** The logical clock. Transactions that committed together may be applied in parallel. */
+  private clock = { sequence: 0, parent: 0, group: "" };
+
+  constructor(position: readonly MariadbGtid[]) {
+    this.last = new Map(position.map(({ domain, number }) => [domain, number]));
+  }
+
+  /** The replacement never indicates that the server has just started. */
+  translateFormatDescription(original: Buffer): Buffer {
+    this.clock = { sequence: 0, parent: 0, group: "" };
+    const version = Buffer.alloc(50 + 4);
+    version.write("5.7.44-mariadb");
+    const body = [Buffer.of(4, 0), version, Buffer.of(EVENT_HEADER_BYTES, ...POST_HEADER_LENGTHS, 1)];
+    return buildBinlogEvent({ ...readEventHeaderFields(original), flags: 0 }, Buffer.concat(body));
+  }
+
+  /** @throws Error for an event that has no MySQL equivalent. */
+  translate(original: Buffer): readonly Buffer[] {
+    const type = original.readUInt8(4);
+    if (DROPPED_EVENTS.has(type)) return [];
+    if (type === MARIADB_GTID_EVENT) return this.begin(original);
+    if (type === BINLOG_EVENT.query) return this.onStatement(original);
+    const rows = ROW_EVENT_TYPES[type];
+    if (rows === undefined && !COMPATIBLE_EVENTS.has(type))
+      throw new Error(`MariaDB sent an unsupported event of type ${type}: log_bin_compress must stay OFF`);
+    // A standalone statement's context events precede it, so they can open the transaction.
+    return [
+      ...this.open(original, { isAlone: this.isAlone }),
+      rows === undefined ? original : translateRowsEvent(original, rows),
+    ];
+  }
+
+  private get isAlone(): boolean {
+    return ((this.begun?.flags ?? 0) & FLAG.standalone) !== 0;
+  }
+
+  private begin(original: Buffer): readonly Buffer[] {
+    const body = original.subarray(EVENT_HEADER_BYTES);
+    const gtid = {
+      domain: body.readUInt32LE(8),
+      server: original.readUInt32LE(5),
+      number: Number(body.readBigUInt64LE(0)),
+    };
+    const flags = body.readUInt8(12);
+    if ((flags & FLAG.xa) !== 0)
+      throw new Error(`${formatMariadbGtid(gtid)} is an XA transaction, which cannot be replicated`);
+    // Resuming from the highest number works only if the numbers increase.
+    if (gtid.number <= (this.last.get(gtid.domain) ?? 0))
+      throw new Error(
+        `transaction ${formatMariadbGtid(gtid)} is out of order: enable gtid_strict_mode on the source to prevent this`,
+      );
+    this.last.set(gtid.domain, gtid.number);
+    this.begun = { gtid, flags, group: (flags & FLAG.inGroup) === 0 ? "" : body.toString("hex", 13, 21) };
+    return [];
+  }
+
+  private onStatement(original: Buffer): readonly Buffer[] {
+    const { begun, isAlone } = this;
+    if (isAlone && ACCOUNT_STATEMENT.test(readQueryText(original)))
+      return [
+        ...this.open(original, { isAlone: false }),
+        buildQueryEvent(readEventHeaderFields(original), "COMMIT"),
+      ];
+    const isCreation =
+      begun && !isAlone && (begun.flags & FLAG.ddl) !== 0 && /^CREATE\b/.test(readQueryText(original));
+    if (isCreation)
+      return [
+        this.buildGtidEvent(original, begun.gtid, { part: 1, group: "" }),
+        translateQueryEvent(original),
+      ];
+    return [...this.open(original, { isAlone }), translateQueryEvent(original)];
+  }
+
+  /** Returns the events that start a MySQL transaction, unless they were already sent. */
+  private open(first: Buffer, { isAlone }: { readonly isAlone: boolean }): readonly Buffer[] {
+    const { begun } = this;
+    if (begun === undefined) return [];
+    this.begun = undefined;
+    const group = (begun.flags & FLAG.ddl) === 0 ? begun.group : "";
+    const gtid = this.buildGtidEvent(first, begun.gtid, { part: 0, group });
+    return isAlone ? [gtid] : [gtid, buildQueryEvent(readEventHeaderFields(first), "BEGIN")];
+  }
+
+  private buildGtidEvent(
+    first: Buffer,
+    gtid: MariadbGtid,
+    { part, group }: { part: number; group: string },
+  ): Buffer {
+    const { sequence, parent, group: before } = this.clock;
+    this.clock = {
+      sequence: sequence + 1,
+      parent: group !== "" && group === before ? parent : sequence,
+      group,
+    };
+    const numbers = Buffer.alloc(25);
+    numbers.writeBigUInt64LE(BigInt(gtid.number), 0);
+    numbers.writeUInt8(2, 8); // The next two numbers are a logical clock.
+    numbers.writeBigUInt64LE(BigInt(this.clock.parent), 9);
+    numbers.writeBigUInt64LE(BigInt(this.clock.sequence), 17);
+    const head = { ...readEventHeaderFields(first), type: BINLOG_EVENT.gtid, flags: 0 };
+    return buildBinlogEvent(
+      head,
+      Buffer.concat([Buffer.of(1), encodeMariadbSourceUuid(gtid, part), numbers]),
+    );
+  }
+}
+
+/**
+ * Version 2 row events add an extra-data length after the table ID and flags. Only four flags are compatible.
+ */
+function translateRowsEvent(original: Buffer, type: number): Buffer {
+  const flagsAt = EVENT_HEADER_BYTES + 6;
+  const middle = Buffer.of(original.readUInt8(flagsAt) & 0xf, 0, 2, 0);
+  const parts = [
+    original.subarray(EVENT_HEADER_BYTES, flagsAt),
+    middle,
+    original.subarray(flagsAt + 2, -EVENT_CHECKSUM_BYTES),
+  ];
+  return buildBinlogEvent({ ...readEventHeaderFields(original), type }, Buffer.concat(parts));
+}
+
+const STATUS_VARIABLES_OFFSET = EVENT_HEADER_BYTES + 13;
+const SETTING = { options: 0, mode: 1, explicitTimestamps: 16 } as const;
+/**
+ * The sizes of the status variables that both servers know, which precede MariaDB's own. "counted" means
+ * length-prefixed.
+ */
+const STATUS_VARIABLE_SIZES: Readonly<Record<number, number | "counted">> = {
+  0: 4,
+  1: 8,
+  3: 4,
+  4: 6,
+  5: "counted",
+  6: "counted",
+  7: 2,
+  8: 2,
+};
+/** The bits for foreign key checks and unique checks. */
+const OPTIONS = (1 << 26) | (1 << 27);
+const EXPLICIT_TIMESTAMPS = 1 << 24;
+/** The SQL modes that MySQL still supports, except NO_ENGINE_SUBSTITUTION. */
+const MODES = 0xaffc00efn;
+
+function translateQueryEvent(original: Buffer): Buffer {
+  const end = STATUS_VARIABLES_OFFSET + original.readUInt16LE(STATUS_VARIABLES_OFFSET - 2);
+  const kept: Buffer[] = [];
+  for (let at = STATUS_VARIABLES_OFFSET; at < end;) {
+    const [code, size] = [original.readUInt8(at), STATUS_VARIABLE_SIZES[original.readUInt8(at)]];
+    if (size === undefined) break;
+    const setting = Buffer.from(
+      original.subarray(at, at + 1 + (size === "counted" ? 1 + original.readUInt8(at + 1) : size)),
+    );
+    at += setting.length;
+    if (code === SETTING.mode) setting.writeBigUInt64LE(setting.readBigUInt64LE(1) & MODES, 1);
+    kept.push(setting);
+    if (code !== SETTING.options) continue;
+    const options = setting.readUInt32LE(1);
+    setting.writeUInt32LE(options & OPTIONS, 1);
+    kept.push(Buffer.of(SETTING.explicitTimestamps, Number((options & EXPLICIT_TIMESTAMPS) !== 0)));
+  }
+  const [fixed, settings] = [
+    Buffer.from(original.subarray(EVENT_HEADER_BYTES, STATUS_VARIABLES_OFFSET)),
+    Buffer.concat(kept),
+  ];
+  fixed.writeUInt16LE(settings.length, fixed.length - 2);
+  return buildBinlogEvent(
+    readEventHeaderFields(original),
+    Buffer.concat([fixed, settings, original.subarray(end, -EVENT_CHECKSUM_BYTES)]),
+  );
+}

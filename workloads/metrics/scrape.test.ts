@@ -1,0 +1,97 @@
+import { expect, test } from "vitest";
+import type { MetricsConfig } from "../../api/wire/metrics";
+import { buildExporterOptionFile } from "./login";
+import { selectClusterMetricsSource, scrapeCluster, type ScrapeSources } from "./scrape";
+
+const member = (instance: string, port?: number) => ({
+  instance,
+  host: `${instance}.example`,
+  healthPort: 8080,
+  ...(port !== undefined && { port }),
+});
+const config: MetricsConfig = {
+  namespace: "retail",
+  cluster: "shop",
+  listen: { port: 9104 },
+  members: [member("shop-0", 3306), member("shop-1", 3306), member("shop-witness")],
+  exporter: {
+    url: "http://exporter",
+    account: "",
+    authority: "",
+    login: "",
+    collectors: { each: ["global_status"], once: ["info_schema.tables"] },
+  },
+};
+const ROLES: Readonly<Record<string, string>> = { "shop-0": "primary", "shop-1": "replica" };
+
+function createFakeSources(
+  unreachable: readonly string[] = [],
+): ScrapeSources & { readonly asked: string[]; readonly told: string[] } {
+  const [asked, told]: [string[], string[]] = [[], []];
+  return {
+    asked,
+    told,
+    log: (message) => void told.push(message),
+    get: async (text) => {
+      asked.push(text);
+      const url = new URL(text);
+      const name = (url.searchParams.get("target") ?? url.hostname).split(".")[0] ?? "";
+      if (unreachable.includes(name)) throw new Error("no answer");
+      if (url.hostname !== "exporter")
+        return `porpoise_role{role="witness"} 0\nporpoise_role{role="${ROLES[name] ?? "witness"}"} 1\nporpoise_term 3\n`;
+      const isOnce = url.search.includes("tables");
+      return isOnce ? 'mysql_up 1\nmysql_tables{t="a"} 5\n' : "mysql_up 1\n";
+    },
+  };
+}
+
+const lines = async (sources: ScrapeSources): Promise<string[]> =>
+  (await scrapeCluster(config, sources, AbortSignal.timeout(5_000)))
+    .split("\n")
+    .filter((line) => /^\w/.test(line));
+
+test("scrapes every agent and server, and collects cluster-wide metrics once from a replica", async () => {
+  const sources = createFakeSources();
+  const found = await lines(sources);
+  const of = (instance: string, role: string) =>
+    `namespace="retail",cluster="shop",instance="${instance}",role="${role}"`;
+  expect(found).toContain(`mysql_up{${of("shop-0", "primary")}} 1`);
+  expect(found).toContain('porpoise_term{namespace="retail",cluster="shop",instance="shop-witness"} 3');
+  expect(found.filter((line) => line.startsWith("porpoise_role"))).toEqual([
+    `porpoise_role{${of("shop-0", "primary")}} 1`,
+    `porpoise_role{${of("shop-1", "replica")}} 1`,
+    `porpoise_role{${of("shop-witness", "witness")}} 1`,
+  ]);
+  expect(found.filter((line) => /tables/.test(line))).toEqual([
+    'mysql_tables{namespace="retail",cluster="shop",instance="shop",t="a"} 5',
+  ]);
+  expect(sources.asked.filter((url) => url.includes("tables"))).toEqual([
+    "http://exporter/probe?target=shop-1.example%3A3306&collect%5B%5D=info_schema.tables",
+  ]);
+});
+
+test("reports an unresponsive member as down and still reports the others", async () => {
+  const found = await lines(createFakeSources(["shop-1"]));
+  expect(found.filter((line) => /^(mysql_up|porpoise_agent_up)/.test(line)).sort()).toEqual([
+    'mysql_up{namespace="retail",cluster="shop",instance="shop-0",role="primary"} 1',
+    'mysql_up{namespace="retail",cluster="shop",instance="shop-1",role="unknown"} 0',
+    'porpoise_agent_up{namespace="retail",cluster="shop",instance="shop-0"} 1',
+    'porpoise_agent_up{namespace="retail",cluster="shop",instance="shop-1"} 0',
+    'porpoise_agent_up{namespace="retail",cluster="shop",instance="shop-witness"} 1',
+  ]);
+});
+
+test.each([
+  ["a replica", ["primary", "replica"], 1],
+  ["no member while the replicas are down", ["primary", "unknown"], -1],
+  ["the primary of a single-instance cluster", ["primary"], 0],
+  ["no member while the only instance is down", ["unknown"], -1],
+])("collects cluster-wide metrics from %s", (_, roles, at) => {
+  const all = roles.map((role, n) => ({ role, member: member(`shop-${n}`, 3306) }));
+  expect(selectClusterMetricsSource(all)).toBe(all[at]);
+});
+
+test("escapes a dollar sign in the password, which the exporter would expand", () => {
+  const text = buildExporterOptionFile({ username: "u", password: "a$b" }, "/ca.crt");
+  expect(text).toBe('[client]\nuser=u\npassword="a${PORPOISE_DOLLAR}b"\nssl-ca=/ca.crt\n');
+});

@@ -1,0 +1,155 @@
+/**
+ * Collects each member's metrics from its agent and from mysqld_exporter, and labels them with the member. An
+ * unresponsive member loses only its own metrics.
+ */
+import type { ExporterConfig, MetricsConfig, MonitoredMember } from "../../api/wire/metrics";
+import { addMetricAliases } from "./aliases";
+import {
+  parseMetricFamilies,
+  buildMetricFamily,
+  mergeMetricFamilies,
+  formatMetricFamilies,
+  type MetricFamilies,
+  type MetricLabels,
+} from "./exposition";
+
+export interface ScrapeSources {
+  /** Returns the response body. @throws Error on a timeout or an unsuccessful status. */
+  get(url: string, signal: AbortSignal): Promise<string>;
+  /** Refreshes the exporter's login before it is queried. */
+  keepLogin?(): Promise<void>;
+  /** Runs the custom queries on a member. */
+  ask?(member: MonitoredMember, labels: MetricLabels, signal: AbortSignal): Promise<MetricFamilies>;
+  log(message: string): void;
+}
+
+interface AgentScrape {
+  readonly member: MonitoredMember;
+  readonly labels: MetricLabels;
+  readonly role: string;
+  readonly families: MetricFamilies;
+}
+
+/** Returns all of the cluster's metrics as text. A member's failure never causes a rejection. */
+export async function scrapeCluster(
+  config: MetricsConfig,
+  sources: ScrapeSources,
+  signal: AbortSignal,
+): Promise<string> {
+  const { exporter, members } = config;
+  if (exporter)
+    await sources
+      .keepLogin?.()
+      .catch((error: unknown) =>
+        sources.log(`failed to refresh the exporter's credentials: ${String(error)}`),
+      );
+  const agents = await Promise.all(members.map((member) => scrapeAgent(config, { member, sources, signal })));
+  const once = exporter || config.queries ? selectClusterMetricsSource(agents) : undefined;
+  const parts = await Promise.all([
+    ...agents.map((agent) => scrapeServer(exporter, agent, { sources, signal })),
+    ...(once ? [scrapeClusterWide(config, once, { sources, signal })] : []),
+  ]);
+  return formatMetricFamilies(mergeMetricFamilies([...agents.map(({ families }) => families), ...parts]));
+}
+
+interface ScrapeContext {
+  readonly sources: ScrapeSources;
+  readonly signal: AbortSignal;
+}
+
+/** Returns the agent's metrics and the member's current role. */
+async function scrapeAgent(
+  { namespace, cluster }: MetricsConfig,
+  { member, sources, signal }: ScrapeContext & { readonly member: MonitoredMember },
+): Promise<AgentScrape> {
+  const { instance, host, healthPort } = member;
+  const text = await sources.get(`http://${host}:${healthPort}/metrics`, signal).catch(() => "");
+  const role = /^porpoise_role\{role="(\w+)"\} 1$/m.exec(text)?.[1] ?? "unknown";
+  // Agent metrics have no role label, because changing a label starts a new series. That would hide failovers
+  // from counters and reset a volume's growth rate.
+  const stableLabels = { namespace, cluster, instance };
+  const labels = { ...stableLabels, role };
+  const families = new Map(parseMetricFamilies(text, stableLabels));
+  const found = buildMetricFamily(
+    "The member's current role, in the role label. The value is always 1",
+    "gauge",
+    [["porpoise_role", labels, 1]],
+  );
+  if (text !== "") families.set("porpoise_role", found);
+  const up = buildMetricFamily("Whether the member's agent responded (1) or not (0)", "gauge", [
+    ["porpoise_agent_up", stableLabels, Number(text !== "")],
+  ]);
+  return { member, labels, role, families: families.set("porpoise_agent_up", up) };
+}
+
+const MYSQL_UP_HELP = "Whether the MySQL server is up.";
+
+/** Returns mysqld_exporter's metrics for one member. */
+async function scrapeServer(
+  exporter: ExporterConfig | undefined,
+  { member, labels }: AgentScrape,
+  { sources, signal }: ScrapeContext,
+): Promise<MetricFamilies> {
+  const { host, port } = member;
+  if (!exporter || port === undefined) return new Map();
+  try {
+    const url = buildProbeUrl(exporter.url, { host, port }, exporter.collectors?.each);
+    return addMetricAliases(parseMetricFamilies(await sources.get(url, signal), labels));
+  } catch (error) {
+    sources.log(`failed to scrape ${member.instance}: ${String(error)}`);
+    return new Map([["mysql_up", buildMetricFamily(MYSQL_UP_HELP, "gauge", [["mysql_up", labels, 0]])]]);
+  }
+}
+
+function buildProbeUrl(
+  exporter: string,
+  { host, port }: { readonly host: string; readonly port: number },
+  collectors: readonly string[] = [],
+): string {
+  const query = new URLSearchParams([["target", `${host}:${port}`]]);
+  for (const one of collectors) query.append("collect[]", one);
+  return `${exporter}/probe?${query.toString()}`;
+}
+
+/**
+ * Selects a replica to query for the metrics that are the same on all members. The primary is used only if it
+ * is the sole member with data, and not while its replicas are down, when it is already under more load.
+ * Pure.
+ */
+export function selectClusterMetricsSource<T extends Pick<AgentScrape, "member" | "role">>(
+  all: readonly T[],
+): T | undefined {
+  const withData = all.filter(({ member }) => member.port !== undefined);
+  const wanted = withData.length === 1 ? ["primary"] : ["replica"];
+  return withData.find(({ role }) => wanted.includes(role));
+}
+
+/**
+ * These metrics use the cluster's name as their instance label, because the queried member can change between
+ * scrapes.
+ */
+async function scrapeClusterWide(
+  { namespace, cluster, exporter, queries }: MetricsConfig,
+  { member }: AgentScrape,
+  { sources, signal }: ScrapeContext,
+): Promise<MetricFamilies> {
+  const labels = { namespace, cluster, instance: cluster };
+  const { host, port = 0 } = member;
+  const once = exporter?.collectors?.once ?? [];
+  const tables = async (): Promise<MetricFamilies> => {
+    if (!exporter || once.length === 0) return new Map();
+    const text = await sources.get(buildProbeUrl(exporter.url, { host, port }, once), signal);
+    // Server and exporter health is reported per member.
+    return new Map(
+      [...parseMetricFamilies(text, labels)].filter(([name]) => !/^mysql_(up|exporter_)/.test(name)),
+    );
+  };
+  const custom = queries && sources.ask ? sources.ask(member, labels, signal) : new Map();
+  const logFailure = (error: unknown): MetricFamilies => {
+    sources.log(`failed to collect cluster-wide metrics from ${member.instance}: ${String(error)}`);
+    return new Map();
+  };
+  return mergeMetricFamilies(
+    await Promise.all([tables().catch(logFailure), Promise.resolve(custom).catch(logFailure)]),
+  );
+}

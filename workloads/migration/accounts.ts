@@ -1,0 +1,191 @@
+/**
+ * Migrates accounts from an external server, with their passwords and the privileges that a cluster allows.
+ */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { escape, escapeId } from "mysql2";
+import { isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
+import { matchesLikePattern } from "../../api/mysql/like";
+import { ROOT_PRIVILEGES } from "../../api/mysql/initialData";
+import { hashMysqlPassword } from "../../api/mysql/passwordHash";
+import type { MigrationDestination, ExternalServerConfig } from "../../api/wire/externalServer";
+import type { MigrationPreflightResult } from "./preflight";
+import { isMigratedDatabase } from "./databaseFilter";
+import type { ExternalServerSession } from "./server";
+
+type TextRow = Readonly<Record<string, string>>;
+
+export interface ExternalAccount {
+  /** The name from the spec, such as `api@%`. */
+  readonly name: string;
+  /** The row in mysql.user. Absent if the account does not exist. */
+  readonly row?: TextRow;
+  /** One row per privilege, with `db`, `name`, `field` and `kind` depending on its scope. */
+  readonly rights: readonly TextRow[];
+  readonly roles: readonly string[];
+  /** The password from the Secret, if there is one. */
+  readonly password?: string;
+}
+
+export interface AccountMigrationPlan extends MigrationPreflightResult {
+  /**
+   * The CREATE USER statements. They run before views and stored programs, which may name the accounts as
+   * definers.
+   */
+  readonly made: readonly string[];
+  /** The GRANT statements. They run afterwards, because a privilege on an object requires the object. */
+  readonly granted: readonly string[];
+}
+
+function splitAccountName(name: string): { readonly user: string; readonly host: string } {
+  const at = name.lastIndexOf("@");
+  return { user: name.slice(0, at), host: name.slice(at + 1) };
+}
+
+export async function readAccountMigrationPlan(
+  server: ExternalServerSession,
+  {
+    outside,
+    destination,
+  }: { readonly outside: ExternalServerConfig; readonly destination: MigrationDestination },
+): Promise<AccountMigrationPlan> {
+  const found: ExternalAccount[] = [];
+  for (const name of destination.users ?? []) {
+    const file = join(outside.account, `password-${splitAccountName(name).user}`);
+    const password = await readFile(file, "utf8").catch(() => undefined);
+    found.push({ ...(await readAccount(server, name)), password: password?.replace(/\r?\n$/, "") });
+  }
+  return planAccountMigration(found, destination);
+}
+
+async function readAccount(server: ExternalServerSession, name: string): Promise<ExternalAccount> {
+  const { user, host } = splitAccountName(name);
+  const is = `user = ${escape(user)} AND host = ${escape(host)}`;
+  const to = `grantee = ${escape(`'${user}'@'${host}'`)}`;
+  const [row] = await server.queryTextRows(
+    `SELECT u.*, HEX(authentication_string) hash, ssl_type tls FROM mysql.user u WHERE ${is}`,
+  );
+  const rights: TextRow[] = [];
+  for (const statement of [
+    `SELECT privilege_type what FROM information_schema.user_privileges WHERE ${to}`,
+    `SELECT privilege_type what, table_schema db FROM information_schema.schema_privileges WHERE ${to}`,
+    `SELECT privilege_type what, table_schema db, table_name name FROM information_schema.table_privileges WHERE ${to}`,
+    `SELECT privilege_type what, table_schema db, table_name name, column_name field FROM information_schema.column_privileges WHERE ${to}`,
+    `SELECT 'EXECUTE' what, db db, routine_name name, routine_type kind FROM mysql.procs_priv WHERE ${is} AND FIND_IN_SET('Execute', proc_priv)`,
+  ])
+    rights.push(...(await server.queryTextRows(statement)));
+  return { name, row, rights, roles: await readRoles(server, { user, host }) };
+}
+
+async function readRoles(
+  server: ExternalServerSession,
+  { user, host }: ReturnType<typeof splitAccountName>,
+): Promise<string[]> {
+  if (server.version.startsWith("5.")) return [];
+  const statement = server.isMariadb
+    ? `SELECT CONCAT(role, '@') role FROM mysql.roles_mapping WHERE user = ${escape(user)} AND host = ${escape(host)}`
+    : `SELECT CONCAT(from_user, '@', from_host) role FROM mysql.role_edges WHERE to_user = ${escape(user)} AND to_host = ${escape(host)}`;
+  return (await server.queryTextRows(statement)).map(({ role = "" }) => role);
+}
+
+/** The plugin whose hashes every supported series accepts. */
+const PLUGIN = "caching_sha2_password";
+/** The privileges that a cluster's administrator may grant. Others, such as SUPER, would bypass fencing. */
+const GRANTABLE_PRIVILEGES: ReadonlySet<string> = new Set(ROOT_PRIVILEGES.split(", "));
+
+export function planAccountMigration(
+  found: readonly ExternalAccount[],
+  destination: MigrationDestination,
+): AccountMigrationPlan {
+  const obstacles = found.flatMap((one) => findBlocker(one, destination) ?? []);
+  if (obstacles.length > 0) return { obstacles, notes: [], made: [], granted: [] };
+  return {
+    obstacles,
+    notes: found.flatMap((one) => describeDroppedPrivileges(one, destination)),
+    made: found.map(buildCreateUser),
+    granted: found.flatMap((one) => buildGrants(one, destination)),
+  };
+}
+
+const isLocked = ({ row }: ExternalAccount): boolean => row?.["account_locked"] === "Y";
+
+function findBlocker(account: ExternalAccount, { owner }: MigrationDestination): string | undefined {
+  const { name, row, password } = account;
+  const { user } = splitAccountName(name);
+  if (isReservedAccount(user) || user === owner)
+    return `The account name ${name} is reserved in this cluster: remove it from the accounts to migrate.`;
+  if (row === undefined) return `The source has no account ${name}.`;
+  if (row["User_attributes"]?.includes("Restrictions") === true)
+    return `Account ${name} has partial revokes and would gain privileges in this cluster: remove it from the accounts to migrate and create a MySQLUser instead.`;
+  // The hash becomes part of a statement, and the source can answer HEX() with any text.
+  if (!/^([0-9a-f]{2})*$/i.test(row["hash"] ?? ""))
+    return `The source returned a password hash for ${name} that is not hexadecimal: remove the account from the accounts to migrate and create a MySQLUser instead.`;
+  const isKnown = row["plugin"] === PLUGIN && row["hash"] !== "";
+  return isKnown || password !== undefined || isLocked(account)
+    ? undefined
+    : `The password of ${name} cannot be copied (plugin ${row["plugin"] ?? "unknown"}). Add it to the Secret as password-${user}.`;
+}
+
+const quoteAccount = (name: string): string =>
+  Object.values(splitAccountName(name))
+    .map((part) => escape(part))
+    .join("@");
+
+function buildCreateUser(account: ExternalAccount): string {
+  const { name, row = {}, password } = account;
+  const copied = row["plugin"] === PLUGIN && row["hash"] ? `AS 0x${row["hash"]}` : "BY RANDOM PASSWORD";
+  const hash = password === undefined ? copied : `AS ${escape(hashMysqlPassword(password))}`;
+  // Only TLS is required, because the account's client certificate comes from a CA that this cluster does not
+  // trust.
+  const tls = (row["tls"] ?? "") === "" ? "" : " REQUIRE SSL";
+  const limit = ` WITH MAX_USER_CONNECTIONS ${Math.max(0, Number(row["max_user_connections"]) || 0)}`;
+  return `CREATE USER ${quoteAccount(name)} IDENTIFIED WITH ${PLUGIN} ${hash}${tls}${limit}${isLocked(account) ? " ACCOUNT LOCK" : ""}`;
+}
+
+/** In a database-level privilege, `db` is a pattern. */
+const isGrantable = ({ what = "", db }: TextRow): boolean =>
+  GRANTABLE_PRIVILEGES.has(what) &&
+  (db === undefined ||
+    !(isReservedDatabase(db) || SYSTEM_DATABASES.some((own) => matchesLikePattern(db, own))));
+
+const SYSTEM_DATABASES = ["mysql", "sys", "porpoise"];
+
+function isOnMigratedDatabase({ db, name }: TextRow, destination: MigrationDestination): boolean {
+  if (db === undefined) return true;
+  return name === undefined
+    ? (destination.databases?.some((one) => matchesLikePattern(db, one)) ?? true)
+    : isMigratedDatabase(db, destination);
+}
+
+function buildGrants(
+  { name: who, rights, roles }: ExternalAccount,
+  destination: MigrationDestination,
+): string[] {
+  const own = rights.filter(
+    (privilege) => isGrantable(privilege) && isOnMigratedDatabase(privilege, destination),
+  );
+  const grants = own.map(({ what = "", db, name, field, kind = "" }) => {
+    const scope = [db, name].map((part) => (part === undefined ? "*" : escapeId(part, true))).join(".");
+    const column = field === undefined ? "" : ` (${escapeId(field, true)})`;
+    return `GRANT ${what}${column} ON ${/^(PROCEDURE|FUNCTION)$/.test(kind) ? `${kind} ` : ""}${scope} TO ${quoteAccount(who)}`;
+  });
+  const taken = roles.filter((role) => destination.users?.includes(role)).map(quoteAccount);
+  if (taken.length === 0) return grants;
+  return [
+    ...grants,
+    `GRANT ${taken.join(", ")} TO ${quoteAccount(who)}`,
+    `SET DEFAULT ROLE ALL TO ${quoteAccount(who)}`,
+  ];
+}
+
+function describeDroppedPrivileges(
+  { name, rights, roles }: ExternalAccount,
+  { users = [] }: MigrationDestination,
+): string[] {
+  const refused = rights.filter((privilege) => privilege["what"] !== "USAGE" && !isGrantable(privilege));
+  const all = [
+    ...new Set(refused.map(({ what = "", db }) => (db === undefined ? what : `its privileges on ${db}`))),
+    ...roles.filter((role) => !users.includes(role)).map((role) => `role ${role}`),
+  ];
+  return all.length === 0 ? [] : [`Account ${name} is migrated without ${all.join(", ")}.`];
+}

@@ -1,0 +1,78 @@
+/** Tests which accounts and statements are migrated, and the remedies given for managed services. */
+import { expect, test } from "vitest";
+import { planAccountMigration, type ExternalAccount } from "./accounts";
+import { evaluateMigrationSource } from "./preflight";
+import { targetsExcludedDatabase } from "./databaseFilter";
+
+const DESTINATION = { series: "9.7", lowerCaseTableNames: "0", owner: "app", users: ["api@%", "reader@%"] };
+const API: ExternalAccount = {
+  name: "api@%",
+  row: { plugin: "caching_sha2_password", hash: "2441" },
+  rights: [],
+  roles: [],
+};
+
+test.each<[Partial<ExternalAccount>, string]>([
+  [{ name: "root@%" }, "The account name root@% is reserved"],
+  [{ name: "app@10.%" }, "The account name app@10.% is reserved"],
+  [{ row: { ...API.row, hash: "2441, other@localhost" } }, "not hexadecimal"],
+  [{ row: undefined }, "The source has no account api@%"],
+  [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "to the Secret as password-api"],
+  [{ row: { ...API.row, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
+])("blocks the migration of an account with %j", (more, says) => {
+  expect(planAccountMigration([{ ...API, ...more }], DESTINATION).obstacles.join()).toContain(says);
+});
+
+test("does not migrate privileges that bypass fencing or write to system databases", () => {
+  const rights: ExternalAccount["rights"] = [
+    ...["USAGE", "SUPER", "CONNECTION_ADMIN", "PROCESS"].map((what) => ({ what })),
+    ...["mysql", "my%", "porpoise", "sh`op"].map((db) => ({ what: "UPDATE", db })),
+  ];
+  const { granted, notes } = planAccountMigration(
+    [{ ...API, rights, roles: ["reader@%", "dba@%"] }],
+    DESTINATION,
+  );
+  expect(granted).toEqual([
+    "GRANT PROCESS ON *.* TO 'api'@'%'",
+    "GRANT UPDATE ON `sh``op`.* TO 'api'@'%'",
+    "GRANT 'reader'@'%' TO 'api'@'%'",
+    "SET DEFAULT ROLE ALL TO 'api'@'%'",
+  ]);
+  expect(notes.join()).toMatch(/without SUPER, CONNECTION_ADMIN, its privileges on mysql, .+, role dba@%\.$/);
+});
+
+test.each([
+  ["CREATE DEFINER=`a`@`%` PROCEDURE `stays`.`p`() DO 0", "shop", true],
+  ["CREATE DEFINER=`a`@`%` FUNCTION `f`() RETURNS INT RETURN stays.x", "shop", false],
+  ["/* tool */ drop event if exists e", "stays", true],
+  ["/*!50003 DROP PROCEDURE IF EXISTS shop . p */", "stays", false],
+  ["CREATE TABLE stays.t (event INT)", "stays", false],
+])(
+  "decides whether %s, run in database %s, defines a routine or event in an excluded database",
+  (statement, usual, isOther) => {
+    expect(targetsExcludedDatabase(statement, usual, { databases: ["shop"] })).toBe(isOther);
+    expect(targetsExcludedDatabase(statement, usual, {})).toBe(false);
+  },
+);
+
+const UNSUITABLE_VARIABLES = { version: "8.0.33", log_bin: "OFF", binlog_format: "MIXED" };
+const facts = (variables: object) => ({
+  variables: { ...UNSUITABLE_VARIABLES, ...variables },
+  tables: [],
+  grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`"],
+});
+
+test.each([
+  [{ basedir: "/rdsdbbin/mysql-8.0/" }, "in the source's parameter group"],
+  [{ aurora_version: "3.05" }, "in the source's cluster parameter group"],
+  [{ version: "8.0.33-google" }, "in the source's database flags"],
+  [{ aad_auth_only: "OFF" }, "in the source's server parameters"],
+])("does not suggest SET GLOBAL for a managed server with %j", (variables, where) => {
+  const message = evaluateMigrationSource(facts(variables), DESTINATION).obstacles.join(" ");
+  expect(message).toContain(`Set binlog_format=ROW ${where}`);
+  expect(message).not.toContain("SET GLOBAL");
+});
+
+test("a one-time copy does not require a binary log", () => {
+  expect(evaluateMigrationSource({ ...facts({}), isOnce: true }, DESTINATION).obstacles).toEqual([]);
+});

@@ -1,0 +1,290 @@
+/** Checks whether a server can be migrated, and reports each blocker with its fix. */
+import { escapeId } from "mysql2";
+import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import { describeIncompatibleObjects, buildHashFunctionCheck } from "../../api/mysql/removedFeatures";
+import { compareSeries } from "../../api/mysql/versions";
+import type { MigrationDestination, MigrationJobConfig } from "../../api/wire/externalServer";
+import { formatCount } from "../../lib/formatCount";
+import { isMigratedDatabase } from "./databaseFilter";
+import { PROVIDER_DETECTION_VARIABLES, detectManagedProvider } from "./providers";
+import { isMariadbVersion, type ExternalServerSession } from "./server";
+
+export interface MigrationSourceFacts {
+  readonly variables: Readonly<Record<string, string>>;
+  /** The output of SHOW GRANTS. */
+  readonly grants: readonly string[];
+  readonly tables: readonly MigrationTableFacts[];
+  /** Descriptions of MariaDB features in use that MySQL does not support or stores differently. */
+  readonly strange?: readonly string[];
+  /** The source is copied once, without replication afterwards. */
+  readonly isOnce?: boolean;
+  /** The source is one of several endpoints. */
+  readonly hasOthers?: boolean;
+}
+
+export interface MigrationTableFacts {
+  readonly db: string;
+  readonly name: string;
+  readonly engine: string;
+  readonly hasKey: boolean;
+}
+
+/** Each entry consists of complete sentences. */
+export interface MigrationPreflightResult {
+  readonly obstacles: readonly string[];
+  readonly notes: readonly string[];
+}
+
+const DEPENDENCY_TRACKING = "binlog_transaction_dependency_tracking";
+const VARIABLES = [
+  ...["version", "log_bin", "gtid_mode", "binlog_format", "binlog_row_image", "binlog_checksum"],
+  ...["log_slave_updates", "log_replica_updates", "lower_case_table_names", "log_bin_compress"],
+  ...["binlog_expire_logs_seconds", "expire_logs_days", "log_bin_trust_function_creators"],
+  ...[DEPENDENCY_TRACKING, ...PROVIDER_DETECTION_VARIABLES],
+];
+const TABLES =
+  "SELECT table_schema db, table_name name, engine engine FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY 1, 2";
+const TABLES_WITH_UNIQUE_KEY =
+  "SELECT DISTINCT table_schema db, table_name name FROM information_schema.statistics WHERE non_unique = 0";
+
+const IS_USER_SCHEMA = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
+const MARIADB_FEATURE_QUERIES = [
+  `SELECT table_schema db, CONCAT(table_schema, '.', table_name, ' is a ', table_type) what FROM information_schema.tables WHERE ${IS_USER_SCHEMA} AND table_type IN ('SEQUENCE', 'SYSTEM VERSIONED')`,
+  `SELECT table_schema db, CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${IS_USER_SCHEMA} AND (data_type IN ('uuid', 'inet4', 'inet6') OR column_type LIKE '%*/' OR collation_name REGEXP 'uca1400|nopad')`,
+  // Such a key adds a hidden column, which appears in row events.
+  `SELECT DISTINCT table_schema db, CONCAT(table_schema, '.', table_name, ' has a unique key by hash') what FROM information_schema.statistics WHERE ${IS_USER_SCHEMA} AND index_type = 'HASH' AND non_unique = 0`,
+];
+
+export async function runMigrationPreflight(
+  server: ExternalServerSession,
+  { outside, destination, isOnce }: Pick<MigrationJobConfig, "outside" | "destination" | "isOnce">,
+): Promise<MigrationPreflightResult> {
+  const keyOf = ({ db, name }: Readonly<Record<string, unknown>>): string => JSON.stringify([db, name]);
+  const keyed = new Set((await server.rows(TABLES_WITH_UNIQUE_KEY)).map(keyOf));
+  const tables = (await server.rows(TABLES)).map((row) => ({
+    db: String(row["db"]),
+    name: String(row["name"]),
+    engine: String(row["engine"]),
+    hasKey: keyed.has(keyOf(row)),
+  }));
+  const grants = (await server.rows("SHOW GRANTS")).map((row) => String(Object.values(row)[0]));
+  const strange: string[] = [];
+  for (const sql of server.isMariadb ? MARIADB_FEATURE_QUERIES : [])
+    for (const { db, what } of await server.rows(sql))
+      if (isMigratedDatabase(String(db), destination)) strange.push(String(what));
+  const [variables, hasOthers] = [await server.readVariables(VARIABLES), outside.endpoints.length > 1];
+  const { obstacles, notes } = evaluateMigrationSource(
+    { variables, grants, tables, strange, isOnce, hasOthers },
+    destination,
+  );
+  return { obstacles: [...obstacles, ...(await checkHashFunctions(server, destination))], notes };
+}
+
+async function checkHashFunctions(
+  server: ExternalServerSession,
+  destination: MigrationDestination,
+): Promise<string[]> {
+  const rule = buildHashFunctionCheck(server.version);
+  const isSupported = checkVersion(server.version, destination) === undefined;
+  if (!isSupported || compareSeries(destination.series, rule.series) < 0) return [];
+  const rows = await server.queryTextRows(rule.sql);
+  const copied = rows.filter(({ db = "" }) => !isReservedDatabase(db) && isMigratedDatabase(db, destination));
+  const found = describeIncompatibleObjects(rule, copied);
+  return found === undefined
+    ? []
+    : [
+        `MySQL ${destination.series} does not allow ${found}. Change them on the source, or create this cluster with spec.version "8.4".`,
+      ];
+}
+
+export const extractReleaseSeries = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0] ?? version;
+
+export function evaluateMigrationSource(
+  facts: MigrationSourceFacts,
+  destination: MigrationDestination,
+): MigrationPreflightResult {
+  const versionProblem = checkVersion(facts.variables["version"] ?? "", destination);
+  if (versionProblem !== undefined) return { obstacles: [versionProblem], notes: [] };
+  const tables = facts.tables.filter(
+    ({ db }) => !isReservedDatabase(db) && isMigratedDatabase(db, destination),
+  );
+  return {
+    obstacles: [
+      ...(facts.isOnce === true ? [] : checkBinaryLog(facts)),
+      ...checkNameCase(facts, destination),
+      ...checkPrivileges(facts),
+      ...checkEngines(tables),
+      ...checkMariadbFeatures(facts),
+    ],
+    notes: collectWarnings({ ...facts, tables }, destination),
+  };
+}
+
+function checkVersion(version: string, { series }: MigrationDestination): string | undefined {
+  if (isMariadbVersion(version))
+    return extractReleaseSeries(version) === "10.11"
+      ? undefined
+      : `The source runs ${version}, but replication from MariaDB supports only 10.11: import a dump instead (docs/dumps.md).`;
+  if (compareSeries(extractReleaseSeries(version), "5.7") < 0)
+    return `The source runs MySQL ${version}: upgrade it to 5.7 first.`;
+  return compareSeries(extractReleaseSeries(version), series) > 0
+    ? `The source runs MySQL ${version}, which is newer than this cluster's ${series}: set spec.version to the same or a newer series.`
+    : undefined;
+}
+
+const GTID_STEPS = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];
+/** The settings that the applier and the replication link require. */
+const REQUIRED_SETTINGS = { binlog_format: "ROW", binlog_row_image: "FULL", binlog_checksum: "CRC32" };
+
+/** Checks whether replication must use binary log positions instead of GTIDs (positions.ts). */
+const usesPositions = ({
+  variables: { gtid_mode: mode, version = "" },
+  isOnce,
+}: MigrationSourceFacts): boolean => mode !== "ON" && !isMariadbVersion(version) && isOnce !== true;
+
+function checkBinaryLog(facts: MigrationSourceFacts): string[] {
+  const { variables, hasOthers } = facts;
+  const { log_bin: log, gtid_mode: gtids = "OFF" } = variables;
+  const provider = detectManagedProvider(variables);
+  const formatRemedy = (run: string, settings: readonly string[]): string =>
+    provider
+      ? `${provider.describeHowToSet(settings.join(", then "))}.`
+      : `${run}: ${settings.map((one) => `SET GLOBAL ${one};`).join(" ")}`;
+  const steps = GTID_STEPS.slice(GTID_STEPS.indexOf(gtids) + 1).map((step) => `gtid_mode=${step}`);
+  const logOn = provider?.log ?? "Add log_bin and server_id=1 to its my.cnf and restart it.";
+  const problems: readonly (readonly [holds: boolean, text: string])[] = [
+    [log !== "ON", `Binary logging is disabled on the source. ${logOn}`],
+    [
+      variables["log_bin_compress"] === "ON",
+      `The source's binary log is compressed. ${formatRemedy("Run on the source", ["log_bin_compress=OFF"])}`,
+    ],
+    [
+      usesPositions(facts) && hasOthers === true,
+      `GTIDs are disabled on the source, so only one endpoint can be used: list only the primary, or enable GTIDs. ${formatRemedy("Run these statements on the source and save the settings in its my.cnf", ["enforce_gtid_consistency=ON", ...steps])}`,
+    ],
+    ...Object.entries(REQUIRED_SETTINGS).map(([name, value]) => {
+      const remedy = formatRemedy("Run this on the source, then reconnect its clients", [`${name}=${value}`]);
+      return [variables[name] !== value, `${name} is ${variables[name]} on the source. ${remedy}`] as const;
+    }),
+  ];
+  return problems.flatMap(([holds, text]) => (holds ? [text] : []));
+}
+
+function checkNameCase(
+  { variables }: MigrationSourceFacts,
+  { lowerCaseTableNames }: MigrationDestination,
+): string[] {
+  const { lower_case_table_names: names = "0" } = variables;
+  const required = names === "0" ? "0" : "1";
+  return required === lowerCaseTableNames
+    ? []
+    : [
+        `lower_case_table_names is ${names} on the source. Create this cluster with the option set to ${required} in spec.config.`,
+      ];
+}
+
+/** Without the last three privileges, views, triggers and events would be omitted silently. */
+const REQUIRED_PRIVILEGES = ["REPLICATION SLAVE", "SELECT", "LOCK TABLES", "SHOW VIEW", "TRIGGER", "EVENT"];
+
+function checkPrivileges(facts: MigrationSourceFacts): string[] {
+  const { grants, isOnce } = facts;
+  const needed = usesPositions(facts) ? [...REQUIRED_PRIVILEGES, "REPLICATION CLIENT"] : REQUIRED_PRIVILEGES;
+  const globalGrants = grants.flatMap((line) => {
+    const [, rights, who] = /^GRANT (.+?) ON \*\.\* TO (\S+)/.exec(line) ?? [];
+    return rights === undefined || who === undefined ? [] : [{ rights: rights.split(/, ?/), who }];
+  });
+  const has = new Set(globalGrants.flatMap(({ rights }) => rights));
+  if (isOnce === true) has.add("REPLICATION SLAVE");
+  const missing = has.has("ALL PRIVILEGES") ? [] : needed.filter((privilege) => !has.has(privilege));
+  const revoked = grants.flatMap((line) => {
+    const [, rights, db = "", who] = /^REVOKE (.+?) ON `(.+)`\.\* FROM (\S+)/.exec(line) ?? [];
+    const hides =
+      rights?.split(", ").some((privilege) => REQUIRED_PRIVILEGES.includes(privilege)) === true &&
+      !isReservedDatabase(db);
+    return hides
+      ? [
+          `A partial revoke restricts the migration account in database ${db}. Run on the source: GRANT ${rights} ON \`${db}\`.* TO ${who};`,
+        ]
+      : [];
+  });
+  const grant = `GRANT ${missing.join(", ")} ON *.* TO ${globalGrants[0]?.who ?? ""};`;
+  return [
+    ...(missing.length === 0
+      ? []
+      : [`The migration account is missing privileges. Run on the source: ${grant}`]),
+    ...revoked,
+  ];
+}
+
+const MAX_LISTED_ITEMS = 5;
+
+const quoteTableName = ({ db, name }: MigrationTableFacts): string =>
+  `${escapeId(db, true)}.${escapeId(name, true)}`;
+const formatShortList = (all: readonly string[], separator: string): string =>
+  `${all.slice(0, MAX_LISTED_ITEMS).join(separator)}${all.length > MAX_LISTED_ITEMS ? ` and ${all.length - MAX_LISTED_ITEMS} more` : ""}`;
+
+function checkEngines(tables: readonly MigrationTableFacts[]): string[] {
+  const others = tables.filter(({ engine }) => engine !== "InnoDB");
+  const statements = others.map(
+    (table) => `ALTER TABLE ${quoteTableName(table)} ENGINE=InnoDB ROW_FORMAT=DYNAMIC;`,
+  );
+  return others.length === 0
+    ? []
+    : [
+        `Only InnoDB tables can be copied consistently. Run on the source: ${formatShortList(statements, " ")}`,
+      ];
+}
+
+const checkMariadbFeatures = ({ strange = [] }: MigrationSourceFacts): string[] =>
+  strange.length === 0
+    ? []
+    : [
+        `MySQL does not support these MariaDB features, so change them on the source: ${formatShortList(strange, "; ")}.`,
+      ];
+
+const DAY_S = 86_400;
+
+function collectWarnings(facts: MigrationSourceFacts, { owner, users }: MigrationDestination): string[] {
+  const { variables, tables } = facts;
+  const provider = detectManagedProvider(variables);
+  const keyless = tables.filter(({ hasKey }) => !hasKey).map(quoteTableName);
+  const retentionSeconds =
+    Number(variables["binlog_expire_logs_seconds"] ?? 0) ||
+    DAY_S * Number(variables["expire_logs_days"] ?? 0);
+  const notes: readonly (readonly [holds: boolean, note: string])[] = [
+    [
+      users === undefined,
+      `No accounts are migrated, so ${owner} becomes the definer of all views and stored programs.`,
+    ],
+    [
+      variables[DEPENDENCY_TRACKING] === "COMMIT_ORDER" && variables["version"]?.startsWith("8.") === true,
+      `Set ${DEPENDENCY_TRACKING}=WRITESET on the source for faster replication.`,
+    ],
+    [
+      usesPositions(facts),
+      "GTIDs are disabled on the source, so replication uses binary log positions. If the source fails over, this cluster must be recreated.",
+    ],
+    [provider !== undefined, provider?.keep ?? ""],
+    [
+      keyless.length > 0,
+      `Tables without a primary or unique key replicate slowly: ${formatShortList(keyless, ", ")}.`,
+    ],
+    [
+      retentionSeconds > 0 && retentionSeconds < DAY_S,
+      `The source keeps binary logs for only ${formatCount(retentionSeconds, "second")}, and the initial copy must finish within that time.`,
+    ],
+    [
+      (variables["log_replica_updates"] ?? variables["log_slave_updates"]) === "OFF",
+      "The source does not log replicated changes. If it is a replica, use its primary instead.",
+    ],
+    [
+      variables["log_bin_trust_function_creators"] === "ON",
+      "The source has log_bin_trust_function_creators enabled. Set it in spec.config too, or a new function on the source may stop replication.",
+    ],
+    [
+      extractReleaseSeries(variables["version"]) === "5.7",
+      "JSON documents are copied from MySQL 5.7 as text, so DECIMAL values inside them become DOUBLE.",
+    ],
+  ];
+  return notes.flatMap(([holds, note]) => (holds ? [note] : []));
+}

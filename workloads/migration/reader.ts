@@ -1,0 +1,42 @@
+/** Runs the primary's data verification queries (agent/verify) in one session on the external server. */
+import { formatGtidSet } from "../../api/mysql/gtid";
+import { SELECT_GTID_EXECUTED, type ExternalServerConfig } from "../../api/wire/externalServer";
+import { ExternalServerSession, type CommittedGtidReader } from "./server";
+
+/** The timeout releases the session's locks if the primary stops responding while it holds them. */
+const SESSION = "SET SESSION wait_timeout=60, time_zone='+00:00', sql_mode=''";
+/** Prevents the queries from changing anything on the source. */
+const READ_ONLY_SESSION = "SET SESSION TRANSACTION READ ONLY";
+
+type TextRow = Readonly<Record<string, string>>;
+
+export class ExternalReadOnlySession {
+  private readonly opening: Promise<ExternalServerSession>;
+
+  constructor(
+    outside: ExternalServerConfig,
+    private readonly committed: CommittedGtidReader,
+  ) {
+    this.opening = ExternalServerSession.connectToAny(outside).then(async (server) => {
+      for (const statement of [SESSION, READ_ONLY_SESSION]) await server.rows(statement);
+      return server;
+    });
+  }
+
+  /** @throws the server's error */
+  async read(statements: readonly string[]): Promise<readonly (readonly TextRow[])[]> {
+    const server = await this.opening;
+    const results: (readonly TextRow[])[] = [];
+    for (const statement of statements)
+      results.push(
+        statement === SELECT_GTID_EXECUTED
+          ? [{ gtids: formatGtidSet(await this.committed(server)) }]
+          : await server.queryTextRows(statement),
+      );
+    return results;
+  }
+
+  close(): void {
+    this.opening.then((server) => server.close()).catch(() => undefined);
+  }
+}

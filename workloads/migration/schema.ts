@@ -1,0 +1,180 @@
+/** Reads the schema of an external server's databases. */
+import { escape, escapeId } from "mysql2";
+import type { RowDataPacket } from "mysql2/promise";
+import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import type { MigrationDestination } from "../../api/wire/externalServer";
+import type { DumpedColumn } from "../backup/dump/literals";
+import { stripServerSpecificClauses } from "../backup/dump/portable";
+import { translateMariadbTableDefinition } from "./mariadb";
+import { isMigratedDatabase } from "./databaseFilter";
+import type { ExternalServerSession } from "./server";
+
+export interface QualifiedObjectName {
+  readonly db: string;
+  readonly name: string;
+}
+
+export interface ExternalTableDefinition extends QualifiedObjectName {
+  readonly definition: Buffer;
+  /** The columns that are not generated. */
+  readonly columns: readonly DumpedColumn[];
+}
+
+/** A view, a routine, a trigger or an event. */
+export interface ExternalObjectDefinition extends QualifiedObjectName {
+  readonly kind: string;
+  /** Assignments for the session variables with which the object was created. */
+  readonly session: readonly string[];
+  readonly definition: Buffer;
+}
+
+export interface ExternalServerSchema {
+  /** The CREATE DATABASE statements. */
+  readonly databases: readonly string[];
+  readonly tables: readonly ExternalTableDefinition[];
+  /** The stored objects, in an order in which they can be created. */
+  readonly programs: readonly ExternalObjectDefinition[];
+}
+
+export const quoteQualifiedName = ({ db, name }: QualifiedObjectName): string =>
+  `${escapeId(db, true)}.${escapeId(name, true)}`;
+
+/**
+ * Results are read as bytes, so that no character is lost and each stored program keeps its own character
+ * set.
+ */
+const SESSION =
+  "SET SESSION character_set_results=binary, time_zone='+00:00', sql_mode='', sql_quote_show_create=ON";
+
+const NOT_SYSTEM_SCHEMA = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
+const DATABASES = `SELECT schema_name db, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata ORDER BY 1`;
+const TABLES = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema ${NOT_SYSTEM_SCHEMA} ORDER BY 1, 2`;
+const COLUMNS = `SELECT table_schema db, table_name name, column_name field, data_type type, column_type full, character_set_name charset FROM information_schema.columns WHERE table_schema ${NOT_SYSTEM_SCHEMA} AND IFNULL(generation_expression, '') = '' ORDER BY 1, 2, ordinal_position`;
+/** Routines come first because views may call functions. A table's triggers fire in creation order. */
+const PROGRAMS = [
+  `SELECT routine_type kind, routine_schema db, routine_name name FROM information_schema.routines ORDER BY 1, 2, 3`,
+  `SELECT 'VIEW' kind, table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'VIEW' AND table_schema ${NOT_SYSTEM_SCHEMA} ORDER BY 2, 3`,
+  `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name FROM information_schema.triggers ORDER BY 2, action_order, 3`,
+  `SELECT 'EVENT' kind, event_schema db, event_name name FROM information_schema.events ORDER BY 2, 3`,
+];
+
+type RawRow = Readonly<Record<string, Buffer | null>>;
+const readField = (row: RawRow, field: string): string => row[field]?.toString() ?? "";
+const readName = (row: RawRow): QualifiedObjectName => ({
+  db: readField(row, "db"),
+  name: readField(row, "name"),
+});
+
+/** Leaves the session with the settings in SESSION. */
+export async function readExternalSchema(
+  server: ExternalServerSession,
+  destination: MigrationDestination,
+): Promise<ExternalServerSchema> {
+  await server.rows(SESSION);
+  const query = async (sql: string): Promise<readonly RawRow[]> => {
+    const [rows] = await server.connection.query<RowDataPacket[]>({
+      sql,
+      typeCast: (field) => field.buffer(),
+    });
+    const isWanted = (db: string): boolean => !isReservedDatabase(db) && isMigratedDatabase(db, destination);
+    return rows.filter((row) => !("db" in row) || isWanted(readField(row, "db")));
+  };
+  const show = async (kind: string, what: QualifiedObjectName): Promise<RawRow> =>
+    (await query(`SHOW CREATE ${kind} ${quoteQualifiedName(what)}`))[0] ?? {};
+  const columns = new Map<string, DumpedColumn[]>();
+  for (const row of await query(COLUMNS)) {
+    const key = quoteQualifiedName(readName(row));
+    const charset = row["charset"]?.toString().replace(/^utf8$/, "utf8mb3");
+    const column = {
+      name: readField(row, "field"),
+      type: readField(row, "type"),
+      fullType: readField(row, "full"),
+      charset,
+    };
+    columns.set(key, [...(columns.get(key) ?? []), column]);
+  }
+  const tables: ExternalTableDefinition[] = [];
+  for (const table of (await query(TABLES)).map(readName)) {
+    const shown = (await show("TABLE", table))["Create Table"]?.toString("latin1") ?? "";
+    const definition = Buffer.from(
+      stripServerSpecificClauses(server.isMariadb ? translateMariadbTableDefinition(shown) : shown),
+      "latin1",
+    );
+    tables.push({ ...table, definition, columns: columns.get(quoteQualifiedName(table)) ?? [] });
+  }
+  const programs: ExternalObjectDefinition[] = [];
+  for (const list of PROGRAMS)
+    for (const row of await query(list))
+      programs.push(parseDefinition(row, await show(readField(row, "kind"), readName(row))));
+  return {
+    databases: (await query(DATABASES)).map(buildCreateDatabase),
+    tables,
+    programs: sortViewsByDependency(programs),
+  };
+}
+
+/** Names the collation explicitly, because the default changed in MySQL 8.0. */
+const buildCreateDatabase = (row: RawRow): string =>
+  `CREATE DATABASE ${escapeId(readField(row, "db"), true)} CHARACTER SET ${escape(readField(row, "charset"))} COLLATE ${escape(readField(row, "collation"))}`;
+
+/** SQL modes of MySQL 5.7 that later versions reject. */
+const REMOVED_SQL_MODE =
+  /^(NO_(AUTO_CREATE_USER|(FIELD|KEY|TABLE)_OPTIONS)|MYSQL(323|40)|DB2|MAXDB|MSSQL|ORACLE|POSTGRESQL)$/;
+
+function parseDefinition(row: RawRow, shown: RawRow): ExternalObjectDefinition {
+  const [kind, at] = [readField(row, "kind"), readName(row)];
+  const field = Object.keys(shown).find((name) => /^(Create |SQL Original)/.test(name));
+  const definition = shown[field ?? ""];
+  if (!definition)
+    throw new Error(
+      `the migration account is not allowed to read the definition of ${kind.toLowerCase()} ${quoteQualifiedName(at)}`,
+    );
+  const modes = readField(shown, "sql_mode")
+    .split(",")
+    .filter((mode) => !REMOVED_SQL_MODE.test(mode));
+  const session = Object.entries({
+    sql_mode: modes.join(","),
+    time_zone: shown["time_zone"]?.toString() ?? "+00:00",
+    character_set_client: readField(shown, "character_set_client"),
+    collation_connection: readField(shown, "collation_connection"),
+  }).map(([name, value]) => `${name}=${escape(value)}`);
+  return { ...at, kind, session, definition };
+}
+
+/**
+ * Places each view after the views that it reads. Names in definitions are fully qualified, because the
+ * session has no default database.
+ */
+export function sortViewsByDependency(
+  programs: readonly ExternalObjectDefinition[],
+): ExternalObjectDefinition[] {
+  const waiting = new Set(programs.filter(({ kind }) => kind === "VIEW"));
+  const ordered: ExternalObjectDefinition[] = [];
+  const add = (view: ExternalObjectDefinition): void => {
+    if (!waiting.delete(view)) return;
+    for (const other of waiting) if (view.definition.includes(quoteQualifiedName(other))) add(other);
+    ordered.push(view);
+  };
+  for (const program of programs) {
+    if (program.kind === "VIEW") add(program);
+    else ordered.push(program);
+  }
+  return ordered;
+}
+
+/** Returns the first object that differs, if any, ignoring AUTO_INCREMENT counters. */
+export function findFirstSchemaChange(
+  before: ExternalServerSchema,
+  after: ExternalServerSchema,
+): string | undefined {
+  const linesOf = ({ databases, tables, programs }: ExternalServerSchema): Map<string, string> =>
+    new Map([
+      ...databases.map((statement) => [statement, "a database"] as const),
+      ...[...tables, ...programs].map((one) => {
+        const definition = one.definition.toString("latin1").replace(/ AUTO_INCREMENT=\d+/, "");
+        return [`${quoteQualifiedName(one)} ${definition}`, quoteQualifiedName(one)] as const;
+      }),
+    ]);
+  const [old, now] = [linesOf(before), linesOf(after)];
+  return [...old, ...now].find(([line]) => !old.has(line) || !now.has(line))?.[1];
+}

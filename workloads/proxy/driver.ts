@@ -1,0 +1,21 @@
+/** The interface through which the routing sidecar controls a proxy. */
+import type { DesiredBackends } from "./routingState";
+
+export interface ProxyDriver {
+  /**
+   * Sets the backends that the leader of `term` reported. It returns promptly, and the driver keeps them
+   * applied.
+   */
+  setBackends(backends: DesiredBackends, term: number): void | Promise<void>;
+  /**
+   * Set if the proxy can pause clients without errors. `setBackends` then resolves once the change is in
+   * effect.
+   */
+  readonly holds?: true;
+  /** Returns true if the proxy responds and has what it needs to accept clients. */
+  isUp(): boolean;
+  /** Closes client connections gradually. Never throws. */
+  drain(): Promise<void>;
+}
+
+export type ProxyLogger = (message: string, about?: object) => void;

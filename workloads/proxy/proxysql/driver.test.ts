@@ -1,0 +1,106 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { PROXY_ACCOUNTS_FILE, type ProxyAccount, type ProxysqlSidecarConfig } from "../../../api/wire/proxy";
+import { FakeProxysql } from "../../../test/kit/proxy/fakeProxysql";
+import { waitUntil } from "../../../test/kit/waits";
+import { ProxysqlDriver } from "./driver";
+
+let folder: string;
+let proxysql: FakeProxysql;
+let driver: ProxysqlDriver;
+const logged: string[] = [];
+
+const write = (accounts: readonly ProxyAccount[]): void =>
+  writeFileSync(join(folder, PROXY_ACCOUNTS_FILE), JSON.stringify(accounts));
+const users = (): unknown[] => proxysql.runtime.USERS.map(({ password }) => password);
+const writers = (): unknown[] =>
+  proxysql.runtime.SERVERS.filter(({ hostgroup_id }) => hostgroup_id === 0).map(({ hostname }) => hostname);
+const config = (): ProxysqlSidecarConfig => ({
+  proxy: "proxysql",
+  clusterId: "a",
+  hosts: [],
+  healthPort: 8080,
+  mysqlPort: 3306,
+  run: folder,
+  accounts: folder,
+  tls: folder,
+  listen: { port: 0 },
+  variables: ["default_query_timeout"],
+  maxConnections: 100,
+});
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "porpoise-front-"));
+  writeFileSync(join(folder, "tls.crt"), "first");
+  proxysql = new FakeProxysql(folder);
+  logged.length = 0;
+  driver = new ProxysqlDriver(config(), (message, about) => logged.push(JSON.stringify({ message, about })));
+});
+afterEach(async () => {
+  driver.stop();
+  await proxysql.end();
+  rmSync(folder, { recursive: true });
+});
+
+test("ProxySQL is ready once it has the accounts, even without a primary", async () => {
+  await waitUntil("the connection to ProxySQL", async () =>
+    logged.some((line) => line.includes("connected")),
+  );
+  expect(driver.isUp()).toBe(false);
+  write([{ name: "app", passwords: ["one"] }]);
+  await waitUntil("ProxySQL to become ready", async () => driver.isUp());
+  expect(proxysql.runtime.SERVERS).toEqual([]);
+});
+
+test("applies a rotated password before the previous one is removed, and never logs either", async () => {
+  write([{ name: "app", passwords: ["first-password", "next-password"] }]);
+  await waitUntil("the first password", async () => users().includes("first-password"));
+  write([{ name: "app", passwords: ["next-password", "first-password"] }]);
+  await waitUntil("the next password", async () => users().includes("next-password"));
+  expect(logged.join()).not.toContain("-password");
+});
+
+test("reapplies the servers and accounts after ProxySQL restarts", async () => {
+  write([{ name: "app", passwords: ["one"] }]);
+  void driver.setBackends({ write: [{ instance: "s-0", ip: "10.0.0.1" }], read: [] }, 3);
+  await waitUntil("the primary", async () => writers().includes("10.0.0.1"));
+  await proxysql.end();
+  await waitUntil("ProxySQL to become unready", async () => !driver.isUp());
+  proxysql = new FakeProxysql(folder);
+  await waitUntil("the primary again", async () => writers().includes("10.0.0.1"));
+  await waitUntil("the accounts again", async () => users().includes("one"));
+});
+
+test("requires TLS of every account when the cluster does", async () => {
+  await waitUntil("the first connection", async () => logged.some((line) => line.includes("certificate")));
+  driver.stop();
+  driver = new ProxysqlDriver({ ...config(), requiresTls: true }, () => undefined);
+  write([{ name: "app", passwords: ["one"] }]);
+  await waitUntil("the account", async () => driver.isUp());
+  expect(proxysql.runtime.USERS).toMatchObject([{ username: "app", use_ssl: 1 }]);
+});
+
+test("reloads TLS when the certificate changes", async () => {
+  write([]);
+  await waitUntil(
+    "the first TLS reload",
+    async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 1,
+  );
+  writeFileSync(join(folder, "tls.crt"), "second");
+  await waitUntil(
+    "the second TLS reload",
+    async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 2,
+  );
+});
+
+test("draining stops new connections and waits for existing clients", async () => {
+  write([]);
+  await waitUntil("ProxySQL to become ready", async () => driver.isUp());
+  proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='3'");
+  const ended = driver.drain();
+  await waitUntil("ProxySQL to pause", async () => proxysql.orders.includes("PROXYSQL PAUSE"));
+  proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='0'");
+  await ended;
+}, 20_000);

@@ -1,0 +1,164 @@
+/**
+ * Configures ProxySQL's servers, accounts and certificate through its admin interface, and reapplies all of
+ * them whenever ProxySQL restarts.
+ */
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { PROXY_ACCOUNTS_FILE, type ProxyAccount, type ProxysqlSidecarConfig } from "../../../api/wire/proxy";
+import type { ProxyDriver, ProxyLogger } from "../driver";
+import type { DesiredBackends } from "../routingState";
+import { ProxysqlAdminConnection } from "./admin";
+import { drainProxysql } from "./drain";
+import { buildProxysqlAccountStatements, buildProxysqlServerStatements } from "./statements";
+
+/** The mounted Secrets are polled, because Kubernetes updates them without notice. */
+const POLL_INTERVAL_MS = 1_000;
+const RETRY_DELAY_MS = 100;
+const APPLY_TIMEOUT_MS = 1_000;
+
+/** The parts of the configuration. Each is applied when its digest changes. */
+type Part = "accounts" | "certificate" | "servers";
+
+export class ProxysqlDriver implements ProxyDriver {
+  private wanted: { readonly to: DesiredBackends; readonly term: number } | undefined;
+  private readonly appliedDigests = new Map<Part, string>();
+  private admin: ProxysqlAdminConnection | undefined;
+  private wake: () => void = () => undefined;
+  private isStopped = false;
+  /** The callers of `setBackends` that are waiting for their change to be applied. */
+  private readonly waiting: (() => void)[] = [];
+  readonly holds = true;
+
+  constructor(
+    private readonly config: ProxysqlSidecarConfig,
+    private readonly log: ProxyLogger,
+  ) {
+    void this.maintainConnection();
+  }
+
+  async setBackends(to: DesiredBackends, term: number): Promise<void> {
+    this.wanted = { to, term };
+    const done = new Promise<void>((resolve) => this.waiting.push(resolve));
+    this.wake();
+    // The wait is bounded, because the agent is not polled again until this returns.
+    await Promise.race([done, sleep(APPLY_TIMEOUT_MS, undefined, { ref: false })]);
+  }
+
+  isUp(): boolean {
+    return this.admin !== undefined && this.appliedDigests.has("accounts");
+  }
+
+  drain(): Promise<void> {
+    return drainProxysql(this.admin, this.log);
+  }
+
+  /** Only tests call this. In production the process exits instead. */
+  stop(): void {
+    this.isStopped = true;
+    this.admin?.close();
+  }
+
+  private async maintainConnection(): Promise<void> {
+    while (!this.isStopped) {
+      try {
+        const admin = await ProxysqlAdminConnection.connect(this.config.run);
+        this.appliedDigests.clear();
+        await this.checkVariables(admin);
+        this.admin = admin;
+        this.log("connected to ProxySQL");
+        await this.syncUntilDisconnected(admin);
+      } catch (error) {
+        if (this.admin) this.log("lost the connection to ProxySQL", { reason: getErrorCode(error) });
+        this.admin?.close();
+        this.admin = undefined;
+        await sleep(RETRY_DELAY_MS);
+      }
+    }
+  }
+
+  /** @throws Error when the connection closes. */
+  private async syncUntilDisconnected(admin: ProxysqlAdminConnection): Promise<never> {
+    const gone = admin.gone.then(() => Promise.reject(new Error("the ProxySQL admin connection closed")));
+    gone.catch(() => undefined);
+    for (;;) {
+      const changed = new Promise<void>((resolve) => (this.wake = resolve));
+      await this.syncServers(admin);
+      await this.syncAccounts(admin);
+      await this.syncCertificate(admin);
+      await Promise.race([gone, changed, sleep(POLL_INTERVAL_MS)]);
+    }
+  }
+
+  private async syncServers(admin: ProxysqlAdminConnection): Promise<void> {
+    // Clients wait until a leader has reported.
+    if (!this.wanted) return;
+    const { to, term } = this.wanted;
+    const waiting = this.waiting.splice(0);
+    const { mysqlPort: port, maxConnections } = this.config;
+    const statements = buildProxysqlServerStatements(to, { term, port, maxConnections });
+    await this.applyIfChanged(admin, "servers", {
+      digest: JSON.stringify([to, term]),
+      statements,
+      about: to,
+    });
+    for (const resolve of waiting) resolve();
+  }
+
+  private async syncAccounts(admin: ProxysqlAdminConnection): Promise<void> {
+    const text = await readFile(join(this.config.accounts, PROXY_ACCOUNTS_FILE), "utf8").catch(
+      () => undefined,
+    );
+    if (text === undefined) return;
+    const accounts = JSON.parse(text) as readonly ProxyAccount[];
+    const about = { accounts: accounts.length };
+    await this.applyIfChanged(admin, "accounts", {
+      digest: computeDigest(text),
+      statements: buildProxysqlAccountStatements(accounts, this.config.requiresTls),
+      about,
+    });
+  }
+
+  /** Reloads the certificate when it changes. ProxySQL reads the initial one at startup. */
+  private async syncCertificate(admin: ProxysqlAdminConnection): Promise<void> {
+    const text = await readFile(join(this.config.tls, "tls.crt"), "utf8").catch(() => undefined);
+    if (text === undefined) return;
+    await this.applyIfChanged(admin, "certificate", {
+      digest: computeDigest(text),
+      statements: ["PROXYSQL RELOAD TLS"],
+    });
+  }
+
+  private async applyIfChanged(
+    admin: ProxysqlAdminConnection,
+    part: Part,
+    { digest, statements, about }: { digest: string; statements: readonly string[]; about?: object },
+  ): Promise<void> {
+    if (this.appliedDigests.get(part) === digest) return;
+    await admin.execute(statements);
+    this.appliedDigests.set(part, digest);
+    this.log(`updated ProxySQL's ${part}`, about);
+  }
+
+  /**
+   * Exits if ProxySQL would ignore a configured variable, so that this pod does not replace a working one.
+   */
+  private async checkVariables(admin: ProxysqlAdminConnection): Promise<void> {
+    const rows = await admin.query("SELECT variable_name AS name FROM global_variables");
+    const known = new Set(rows.map(({ name }) => name));
+    const unknown = this.config.variables.find((name) => !known.has(`mysql-${name}`));
+    if (unknown === undefined) return;
+    // The controller recognises this log line by its ending (capabilities/network/proxy/proxysql/config.ts).
+    this.log("exiting because ProxySQL has no such variable", { variable: unknown });
+    process.exit(1);
+  }
+}
+
+const computeDigest = (text: string): string => createHash("sha256").update(text).digest("hex");
+
+/** Only the code is logged, because the message may quote a statement that contains a password. */
+const getErrorCode = (error: unknown): string => String((error as { code?: string }).code ?? "unknown");
+
+export const createProxysqlDriver = (config: ProxysqlSidecarConfig, log: ProxyLogger): ProxyDriver =>
+  new ProxysqlDriver(config, log);

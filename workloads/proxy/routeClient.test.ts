@@ -1,0 +1,82 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import type { MemberStatus } from "../../api/wire/memberStatus";
+import type { AgentRoute } from "../../api/wire/route";
+import { pollAgentRoute, deriveLegacyRoute } from "./routeClient";
+
+const status = { name: "s-0", clusterId: "a", term: 3 } as MemberStatus;
+const replica = (instance: string, serves: boolean): AgentRoute => ({
+  tag: "x",
+  instance,
+  serves,
+  ip: `10.0.0.${instance.at(-1)}`,
+  clusterId: "a",
+  formerClusterIds: [],
+  term: 3,
+  leads: false,
+  others: [],
+});
+const asked = { address: "10.0.0.9", leads: true, serves: false };
+
+test("derives the readers from the other agents when the primary's agent has no /route", () => {
+  const last = [replica("s-1", true), replica("s-2", false)];
+  expect(deriveLegacyRoute(status, { ...asked, last })).toMatchObject({
+    instance: "s-0",
+    ip: "10.0.0.9",
+    term: 3,
+    leads: true,
+    readers: [{ instance: "s-1", ip: "10.0.0.1" }],
+  });
+});
+
+test("a legacy route sends reads to the primary when no replica is serving", () => {
+  expect(deriveLegacyRoute(status, { ...asked, last: [] }).readers).toEqual([
+    { instance: "s-0", ip: "10.0.0.9" },
+  ]);
+});
+
+test("a replica's legacy route lists no readers", () => {
+  expect(deriveLegacyRoute(status, { ...asked, leads: false, last: [] }).readers).toBeUndefined();
+});
+
+/** Asks an agent that serves these bodies, by path. */
+async function askAgent(bodies: Record<string, object>): Promise<AgentRoute> {
+  const server = createServer(({ url = "" }, response) => {
+    const body = bodies[url.replace(/\?.*/, "")];
+    response.writeHead(body ? 200 : 404, { connection: "close" }).end(JSON.stringify(body));
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  return pollAgentRoute({
+    address: "127.0.0.1",
+    port: (server.address() as AddressInfo).port,
+    last: new Map(),
+  });
+}
+
+test.each([
+  { instance: "s-0; show info" },
+  { instance: "s-0\n" },
+  { ip: "10.0.0.1 port 1" },
+  { ip: "fe80::1%eth0" },
+  { ip: "", leads: true },
+  { readers: [{ instance: "s-1;help", ip: "10.0.0.1" }] },
+  { readers: [{ instance: "s-1", ip: "10.0.0.1\nhelp" }] },
+  { others: ["db.example.com"] },
+])("rejects a route with %j", async (fields) => {
+  await expect(askAgent({ "/route": { ...replica("s-1", true), ...fields } })).rejects.toThrow(/invalid/);
+});
+
+test("rejects an invalid instance name in the status of an agent without /route", async () => {
+  await expect(askAgent({ "/status": { ...status, name: "s-0;help" } })).rejects.toThrow(/invalid/);
+});
+
+test.each([
+  ["an IPv6 member", { ip: "fd00::1", others: ["fd00::2", "::ffff:10.0.0.2"] }],
+  ["a fenced member, which has no address", { ip: "", serves: false }],
+])("accepts the route of %s", async (_, fields) => {
+  const route = { ...replica("s-1", true), ...fields };
+  expect(await askAgent({ "/route": route })).toEqual(route);
+});

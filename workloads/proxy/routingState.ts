@@ -1,0 +1,75 @@
+/**
+ * Tracks the primary and the readable members from the agents' reports. The highest term wins and the term
+ * never decreases. An unreachable agent changes nothing. Pure.
+ */
+import type { ProxyBackendName } from "../../api/wire/proxy";
+import type { BackendAddress, AgentRoute } from "../../api/wire/route";
+
+export interface ProxyRoutingState {
+  readonly clusterId: string;
+  /** The term of the most recent leader. */
+  readonly term: number;
+  readonly leader?: BackendAddress;
+  /** Whether the primary accepts writes. Clients wait while it does not. */
+  readonly isOpen: boolean;
+  readonly readers: readonly BackendAddress[];
+  /**
+   * Members that report that they are not serving. They get no reads, even if the leader still lists them.
+   */
+  readonly closed: readonly string[];
+}
+
+export const createRoutingState = (clusterId: string): ProxyRoutingState => ({
+  clusterId,
+  term: 0,
+  isOpen: false,
+  readers: [],
+  closed: [],
+});
+
+export function applyAgentRoute(before: ProxyRoutingState, route: AgentRoute): ProxyRoutingState {
+  const state = resolveClusterId(before, route);
+  if (state === undefined) return before;
+  const closed = [
+    ...state.closed.filter((name) => name !== route.instance),
+    ...(route.serves || route.leads ? [] : [route.instance]),
+  ];
+  return { ...updateLeader(state, route), closed };
+}
+
+/**
+ * Terms are not comparable across cluster IDs. A quorum recovery assigns a new ID, which supersedes all
+ * reports under the former one. Returns undefined for a route from an unrelated or superseded cluster.
+ */
+function resolveClusterId(
+  state: ProxyRoutingState,
+  { clusterId, formerClusterIds }: AgentRoute,
+): ProxyRoutingState | undefined {
+  if (clusterId === state.clusterId) return state;
+  const isLater = formerClusterIds.includes(state.clusterId);
+  return isLater ? { ...state, clusterId, term: 0, isOpen: false } : undefined;
+}
+
+function updateLeader(
+  state: ProxyRoutingState,
+  { instance, ip, term, leads, readers = state.readers }: AgentRoute,
+): ProxyRoutingState {
+  const isSame = state.leader?.instance === instance;
+  if (term < state.term) return state;
+  if (!leads) return isSame ? { ...state, isOpen: false } : state;
+  // A term cannot have two leaders, so the first report wins.
+  if (term === state.term && !isSame) return state;
+  return { ...state, term, leader: { instance, ip }, isOpen: true, readers };
+}
+
+export type DesiredBackends = Readonly<Record<ProxyBackendName, readonly BackendAddress[]>>;
+
+export const selectProxyBackends = ({
+  leader,
+  isOpen,
+  readers,
+  closed,
+}: ProxyRoutingState): DesiredBackends => ({
+  write: leader && isOpen ? [leader] : [],
+  read: readers.filter(({ instance }) => !closed.includes(instance)),
+});
