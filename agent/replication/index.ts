@@ -159,7 +159,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     );
   }
 
-  slowCommits(delayMs: number | undefined): void {
+  throttleCommits(delayMs: number | undefined): void {
     this.optionManager.throttleCommits(delayMs);
   }
 

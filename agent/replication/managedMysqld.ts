@@ -97,7 +97,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     this.disconnectRemoteRoot = watchRemoteRootSessions(this.server);
     this.accounts = new DeclaredAccountsReconciler(this.server, writesTerm);
     const isResponsive = (): boolean => this.getLastObservation().version !== undefined;
-    this.know = startAuthCacheWarmer(this.server, isResponsive);
+    this.addPasswords = startAuthCacheWarmer(this.server, isResponsive);
     watchMysqldCertificates(this.server, isResponsive);
     this.scheduler = new EventSchedulerManager(this.server);
     this.optionManager = new DynamicOptionManager(this.server, (failureMessage, work) =>

@@ -114,6 +114,7 @@ const STAGES = {
     defineCommandStep("console page types", 10, getToolPath("tsc"), "--project", "cli/console/page"),
     defineCommandStep("simulator types", 10, getToolPath("tsc"), "--project", "test"),
     defineCommandStep("lint", 10, getToolPath("oxlint")),
+    defineCommandStep("import rules", 10, getToolPath("depcruise"), "."),
     defineCommandStep(
       "format",
       10,

@@ -79,7 +79,7 @@ export class ExternalBinlogFeed {
     }
   }
 
-  async ask(): Promise<void> {
+  async refresh(): Promise<void> {
     this.known = await this.sourceServer.readCommittedGtids();
   }
 
@@ -104,7 +104,7 @@ export class ExternalBinlogFeed {
     const { known } = this.options;
     const anchor = findLastBinlogAnchor(known);
     if (anchor) return { settings: LEGACY_DUMP_SETTINGS, command: await this.numberFrom(anchor) };
-    await this.ask();
+    await this.refresh();
     if (this.mariadb) {
       const position = findMariadbResumePosition(known).map(formatMariadbGtid).join(",");
       const settings = `${LEGACY_DUMP_SETTINGS}, @mariadb_slave_capability = 4, @slave_connect_state = '${position}'`;
