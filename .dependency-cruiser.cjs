@@ -55,7 +55,7 @@ const TOOL_LAYERS = ["scripts/lib/", "scripts/images/", "sandbox/"];
 
 const rules = [
   { name: "no cycles", from: {}, to: { circular: true } },
-  { name: "no broken imports", from: {}, to: { couldNotResolve: true, path: "^\\." } },
+  { name: "no broken imports", from: {}, to: { couldNotResolve: true, path: "^\\.", pathNot: "/dist/" } },
 
   {
     name: "utilities are self-contained",
@@ -137,7 +137,7 @@ module.exports = {
   options: {
     tsPreCompilationDeps: true,
     doNotFollow: { path: "node_modules" },
-    exclude: { path: "^(dist|out|\\.\\w+)/|/testdata/" },
+    exclude: { path: "^(dist|out|\\.\\w+)/|/testdata/|^test/released/182b52a9/" },
     enhancedResolveOptions: {
       exportsFields: ["exports"],
       conditionNames: ["import", "require", "node", "default"],

@@ -21,10 +21,14 @@ import { parseWireMessage, type InferMessage } from "../api/wire/schema";
 import { SWITCHOVER_REQUEST_SCHEMA, SWITCHOVER_RESPONSE_SCHEMA } from "../api/wire/transfer";
 import { ACCOUNTS_REPORT_SCHEMA } from "../api/wire/accountsReport";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../api/wire/users";
+import renamedSchemas from "./released/messages/renamedSchemas.json";
 import { arbitraryMessage } from "./released/messages/arbitrary";
 
 type Schema = Parameters<typeof parseWireMessage>[0];
 type Check = (body: unknown, more?: unknown) => unknown;
+
+/** Released agents reject keep-alive messages, which only costs them the tolerance for slow disks. */
+const { keepAlive: _request, keepAliveReply: _reply, ...RELEASED_RAFT_SCHEMAS } = RAFT_MESSAGE_SCHEMAS;
 
 const FOLDER = join(__dirname, "released/messages/testdata");
 const recorded = (commit: string) =>
@@ -85,7 +89,7 @@ describe.each(["23bafbb", "c43395c4", "182b52a9"])("messages from %s are accepte
 
   test("by members", () => {
     const types = new Set(sent["raft"]?.map((message) => (message as { type: string }).type));
-    expect([...types].sort()).toEqual(Object.keys(RAFT_MESSAGE_SCHEMAS).sort());
+    expect([...types].sort()).toEqual(Object.keys(RELEASED_RAFT_SCHEMAS).sort());
     for (const message of sent["raft"] ?? []) expect(parseRaftMessage(message, "")).toEqual({ message });
   });
 
@@ -120,7 +124,7 @@ describe.each(["23bafbb", "c43395c4"])("%s understands", (commit) => {
   const old = checksOf(commit);
   const check = (name: string): Check => old[name] ?? (() => expect.unreachable(`it has no ${name}`));
 
-  test.each(Object.entries(RAFT_MESSAGE_SCHEMAS))("members: %s", (_, schema) => {
+  test.each(Object.entries(RELEASED_RAFT_SCHEMAS))("members: %s", (_, schema) => {
     each(schema, (message) =>
       expectParsedUnchanged(
         message,
@@ -178,6 +182,7 @@ describe.each(["182b52a9"])("the message schemas of %s", (commit) => {
     const folder = join(__dirname, "../api/wire");
     for (const file of readdirSync(folder).filter((name) => /^\w+\.ts$/.test(name)))
       Object.assign(current, await import(join(folder, file)));
+    for (const name of Object.keys(others)) current[name] = current[renamedSchemas[name] ?? `${name}_SCHEMA`];
   });
 
   test.each(released)("%s: the current code reads every field that the release can send", (name, schema) => {

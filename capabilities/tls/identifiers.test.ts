@@ -8,7 +8,7 @@ import { beforeEach, expect, test } from "vitest";
 import { createLegacyCa, issueLegacyCertificate } from "../../test/samples/legacyCertificates";
 import { decideWebhookCertificateStep } from "../core/installation/certificates";
 import { createWebhookCertificate } from "../core/installation/renewal";
-import { WEBHOOK_SERVICE_HOST } from "../core/installation/names";
+import { WEBHOOK_SERVICE_HOST } from "../../api/kinds/installationNames";
 import { decodeSecretValue } from "../core/cluster/secrets";
 import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
 import {

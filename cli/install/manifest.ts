@@ -6,7 +6,7 @@ import {
   OPERATOR_NAMESPACE,
   WEBHOOK_TLS_SECRET,
   WEBHOOK_KINDS,
-} from "../../capabilities/core/installation/names";
+} from "../../api/kinds/installationNames";
 
 export interface KubernetesManifest {
   readonly apiVersion: string;

@@ -112,7 +112,7 @@ const STAGES = {
   check: [
     defineCommandStep("types", 10, getToolPath("tsc"), "--project", "."),
     defineCommandStep("console page types", 10, getToolPath("tsc"), "--project", "cli/console/page"),
-    defineCommandStep("simulator types", 10, getToolPath("tsc"), "--project", "test"),
+    defineCommandStep("test tool types", 10, getToolPath("tsc"), "--project", "test"),
     defineCommandStep("lint", 10, getToolPath("oxlint")),
     defineCommandStep("import rules", 10, getToolPath("depcruise"), "."),
     defineCommandStep(

@@ -26,7 +26,7 @@ import {
   WEBHOOK_SERVICE_HOST,
   WEBHOOK_TLS_SECRET,
   WEBHOOK_KINDS,
-} from "../../capabilities/core/installation/names";
+} from "../../api/kinds/installationNames";
 import {
   CERTIFICATE_FIELD_MANAGER,
   WebhookCertificateRenewer,

@@ -5,7 +5,7 @@ import {
   decideWebhookCertificateStep,
   type WebhookCertificateState,
 } from "./certificates";
-import { WEBHOOK_SERVICE_HOST } from "./names";
+import { WEBHOOK_SERVICE_HOST } from "../../../api/kinds/installationNames";
 
 const DAY_MS = 86_400_000;
 const NOW = new Date("2026-11-21T12:00:00Z");

@@ -2,7 +2,12 @@
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
-import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE, WEBHOOK_TLS_SECRET, WEBHOOK_KINDS } from "./names";
+import {
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  WEBHOOK_TLS_SECRET,
+  WEBHOOK_KINDS,
+} from "../../../api/kinds/installationNames";
 import { WebhookCertificateRenewer, createWebhookCertificate } from "./renewal";
 import { KubeError } from "../../../lib/kube/port";
 

@@ -26,7 +26,7 @@ import {
   WEBHOOK_SERVICE_HOST,
   WEBHOOK_TLS_SECRET,
   WEBHOOK_KINDS,
-} from "./names";
+} from "../../../api/kinds/installationNames";
 import type { KubeClient } from "../../../lib/kube/port";
 import { getErrorMessage } from "../../../lib/errorMessage";
 

@@ -4,7 +4,7 @@
  * a response, even an error.
  */
 import { isApiServerUnavailable } from "../../../lib/kube/errors";
-import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE } from "./names";
+import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE } from "../../../api/kinds/installationNames";
 import type { KubeClient } from "../../../lib/kube/port";
 
 const POLL_MS = 1_000;

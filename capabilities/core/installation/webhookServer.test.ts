@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TLSSocket } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { WEBHOOK_SERVICE_HOST } from "./names";
+import { WEBHOOK_SERVICE_HOST } from "../../../api/kinds/installationNames";
 import { createWebhookCertificate } from "./renewal";
 import { extendWebhookServer, type WebhookServerHandle } from "./webhookServer";
 

@@ -9,7 +9,7 @@ const name = fc.stringMatching(/^[a-z][a-z0-9-]{0,20}$/);
 
 /** Generators by the expectation in a schema's error message. */
 const VALUES: Readonly<Record<string, Arbitrary<unknown>>> = {
-  "a text": text,
+  "a string": text,
   "true or false": fc.boolean(),
   "a name": name,
   "a UUID": fc.uuid(),
@@ -20,15 +20,26 @@ const VALUES: Readonly<Record<string, Arbitrary<unknown>>> = {
   "a whole number above 0": fc.integer({ min: 1 }),
   "a number": fc.double({ noNaN: true, noDefaultInfinity: true }),
   "a number, 0 or more": fc.nat(),
-  "a moment": fc.constant("2026-12-21T14:02:07Z"),
-  "passwords by their hashes": fc.dictionary(fc.constant(HASH), text, { maxKeys: 1 }),
+  "a timestamp": fc.constant("2026-12-21T14:02:07Z"),
+  "a map from hashes to passwords": fc.dictionary(fc.constant(HASH), text, { maxKeys: 1 }),
   "a number, or null": fc.option(fc.nat()),
   "primary, replicas or a pool": fc.stringMatching(/^[a-z][-a-z0-9]{0,14}$/),
-  "as shop.* or shop.orders": fc.constantFrom("*.*", "shop.*", "shop.orders"),
+  "a scope such as shop.* or shop.orders": fc.constantFrom("*.*", "shop.*", "shop.orders"),
   "the name of a privilege": fc.constantFrom("SELECT", "SHOW VIEW", "SYSTEM_VARIABLES_ADMIN"),
-  "as /CN=name": fc.constant("/CN=api"),
-  "0 to 2 hashes of passwords": fc.array(fc.constant(HASH), { maxLength: 2 }),
-  "1 to 2 hashes of passwords": fc.array(fc.constant(HASH), { minLength: 1, maxLength: 2 }),
+  "a subject such as /CN=name": fc.constant("/CN=api"),
+  "0 to 2 password hashes": fc.array(fc.constant(HASH), { maxLength: 2 }),
+  "1 to 2 password hashes": fc.array(fc.constant(HASH), { minLength: 1, maxLength: 2 }),
+};
+
+/** Maps the wording in the schemas of 0.3.0 to the current wording. */
+const REWORDED: Readonly<Record<string, string>> = {
+  "a text": "a string",
+  "a moment": "a timestamp",
+  "passwords by their hashes": "a map from hashes to passwords",
+  "as shop.* or shop.orders": "a scope such as shop.* or shop.orders",
+  "as /CN=name": "a subject such as /CN=name",
+  "0 to 2 hashes of passwords": "0 to 2 password hashes",
+  "1 to 2 hashes of passwords": "1 to 2 password hashes",
 };
 
 interface Schema {
@@ -46,7 +57,7 @@ interface Schema {
 function arbitraryScalar({ message }: Schema): Arbitrary<unknown> {
   const says = typeof message === "function" ? String(message({ input: undefined })) : "";
   const expected = /^must be (.*); got nothing$/.exec(says)?.[1] ?? "";
-  const known = VALUES[expected];
+  const known = VALUES[REWORDED[expected] ?? expected];
   if (known === undefined) throw new Error(`VALUES lacks ${expected}`);
   return known;
 }

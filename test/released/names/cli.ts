@@ -7,11 +7,14 @@ import type { CliCommand } from "../../../cli/plugin/framework/command";
 
 /** Lists every subcommand, flag, short flag and enumerated value of the checkout in `root`. */
 export async function listCommandLines(root: string): Promise<string[]> {
-  const { PLUGIN } = await import(join(root, "cli/plugin/framework/program.ts"));
-  const { VERBS } = await import(join(root, "cli/plugin/commands.ts"));
-  const { PORPOISE, verbsOf } = await import(join(root, "cli/porpoise/commands.ts"));
+  const { PLUGIN_PROGRAM } = await import(join(root, "cli/plugin/framework/program.ts"));
+  const { PLUGIN_COMMANDS } = await import(join(root, "cli/plugin/commands.ts"));
+  const { INSTALLER_PROGRAM, buildInstallerCommands } = await import(join(root, "cli/porpoise/commands.ts"));
   const product = { version: "", manifestsFor: () => [] };
-  return [...listProgram(PLUGIN, VERBS), ...listProgram(PORPOISE, verbsOf(product))];
+  return [
+    ...listProgram(PLUGIN_PROGRAM, PLUGIN_COMMANDS),
+    ...listProgram(INSTALLER_PROGRAM, buildInstallerCommands(product)),
+  ];
 }
 
 function listProgram(program: CliProgram, verbs: readonly CliCommand[]): string[] {
@@ -34,7 +37,7 @@ const listFlags = (switches: FlagDefinitions): string[] =>
  * that is passed to `output.show` or `output.stream`, so optional keys are included.
  */
 export function listJsonKeys(root: string, paths: readonly string[]): string[] {
-  const files = paths.filter((path) => /^cli\/\w+\/verbs\/\w+\.ts$/.test(path));
+  const files = paths.filter((path) => /^cli\/\w+\/commands\/\w+\.ts$/.test(path));
   const options = { strict: true, types: [], lib: ["lib.es2022.d.ts"], module: ts.ModuleKind.Preserve };
   const host = ts.createCompilerHost(options);
   // Packages contribute no keys, and parsing their declarations would take most of the time.

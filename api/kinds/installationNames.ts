@@ -1,5 +1,5 @@
 /** The installation's object names, which are fixed by `pepr build` (pepr.md, Manifests). */
-import { CONTROLLER_PODS } from "../../../api/kinds/names";
+import { CONTROLLER_PODS } from "./names";
 
 export const OPERATOR_NAMESPACE = CONTROLLER_PODS.namespace;
 export const PEPR_MODULE_NAME = "pepr-porpoise";
