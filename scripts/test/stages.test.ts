@@ -39,9 +39,11 @@ const globs = new Map(
   ),
 );
 
-test("every Vitest filter in docs/testing.md matches a file in its project", () => {
-  const page = readFileSync(join(CHECKOUT_ROOT, "docs/testing.md"), "utf8");
-  const commands = [...page.matchAll(/`vitest ([a-z][a-z0-9-]*) ([^`]+)`/g)];
+test("every Vitest filter in the manual matches a file in its project", () => {
+  const manual = globSync(join(CHECKOUT_ROOT, "docs/*.md"))
+    .map((page) => readFileSync(page, "utf8"))
+    .join("\n");
+  const commands = [...manual.matchAll(/\bvitest (?:run --project )?([a-z][a-z0-9-]*) (\w[\w/ ]*)`/g)];
   expect(commands.length).toBeGreaterThan(20);
   const gone = commands.flatMap(([, project = "", words = ""]) => {
     const files = globSync([...(globs.get(project) ?? [])], { cwd: CHECKOUT_ROOT }).map((path) =>

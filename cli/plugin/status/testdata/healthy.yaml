@@ -123,7 +123,7 @@ events:
         metadata: { name: a, namespace: retail },
         type: Warning,
         reason: FailedOver,
-        message: "shop-1 took over as primary in term 12 (mysqld-died)",
+        message: "shop-1 took over as primary in term 12 (mysqld exited on the previous primary)",
         lastTimestamp: "2026-11-20T03:14:08Z",
       }
     - {
