@@ -1,4 +1,4 @@
-/** The controller's site procedures against two real SiteKeepers, with a failure at every step. */
+/** The controller's site procedures against two real SiteRoleManagers, with a failure at every step. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { parseWriterEpochLine, formatWriterEpochLine } from "../api/wire/site";
 import type { SitePrimaryClient } from "../capabilities/core/run/siteClients";

@@ -25,7 +25,7 @@ export interface HttpListenOptions {
   readonly port: number;
 }
 
-/** Authenticates and accepts upgraded connections from peers (peers/wire.ts). */
+/** Authenticates and accepts upgraded connections from peers (peers/frameChannel.ts). */
 export interface PeerConnectionHandlers {
   readonly isAgent: AgentIdentityCheck;
   readonly peers: Pick<PeerNetwork, "accept">;

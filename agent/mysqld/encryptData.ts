@@ -113,7 +113,10 @@ async function alterPlainData(server: MysqldServer, session: MysqlSession): Prom
   return rejected;
 }
 
-/** Switches to the master key that the keyring prepared before the launch. @throws KeyringClosed */
+/**
+ * Switches to the master key that the keyring prepared before the launch.
+ * @throws KeyringUnavailableError
+ */
 export async function rotateMasterKey(server: MysqldServer): Promise<void> {
   const { keyring } = server;
   if (keyring === undefined || !(await keyring.isRotationPending())) return;

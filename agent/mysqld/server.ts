@@ -70,7 +70,7 @@ export class MysqldServer {
   hasOpenTurn = false;
   /** The password with which the receiver logs in and reconnects. */
   receiverPassword: string | undefined;
-  /** The replication password that was added on this mysqld only (accounts.ts). */
+  /** The replication password that was added on this mysqld only (systemAccounts.ts). */
   admitted: string | undefined;
   /** The agent has logged in to the current mysqld. */
   hasServed = false;

@@ -1,6 +1,6 @@
 /**
  * Tests the order in which mysqld is stopped and its logs are synced.
- * test/process/long/podTermination.test.ts uses real servers.
+ * test/process/long/failover/podTermination.test.ts uses real servers.
  */
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

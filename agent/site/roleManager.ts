@@ -118,7 +118,7 @@ export class SiteRoleManager {
   }
 
   /**
-   * Called when this member has become the active leader. verbs/open.ts has already decided whether clients
+   * Called when this member has become the active leader. actions/open.ts has already decided whether clients
    * may write.
    */
   opened(): void {

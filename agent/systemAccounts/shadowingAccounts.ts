@@ -14,7 +14,7 @@ import { buildSemiSyncNudgeSql, buildReadmitAddressSql, getReplicationAccount } 
 const QUERY_TIMEOUT_MS = 30_000;
 
 /**
- * Ignores the accounts that a leader uses to exclude a member (verbs/exclude.ts), which are locked and name
+ * Ignores the accounts that a leader uses to exclude a member (actions/exclude.ts), which are locked and name
  * the member in their comment.
  */
 export const buildFindShadowingAccountsSql = (username: string): string =>

@@ -72,7 +72,7 @@ export const ANNOTATION = {
   generation: "porpoise.dev/generation",
   /** On the data volume of a new cluster's first instance: "begun", then the path of the restored backup. */
   restored: "porpoise.dev/restored",
-  /** Set with `restored`: the restore Job's description of the data (RestoredStatus). */
+  /** Set with `restored`: the restore Job's description of the data (`status.restored`). */
   restoredData: "porpoise.dev/restored-data",
   /**
    * On a StatefulSet: the MySQLBackup from which its volume is being restored. It has no pod until that

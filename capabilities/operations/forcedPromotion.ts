@@ -1,7 +1,7 @@
 /**
  * Forced promotion of a replica cluster whose source is lost. The first step reports the possible data loss,
  * and the promotion follows only with `acceptDataLoss: true`. The source is deposed before this cluster opens
- * for writes, so that it stays read-only if it comes back (capabilities/sites/rejoin.ts).
+ * for writes, so that it stays read-only if it comes back (failover/sites/rejoin.ts).
  */
 import { findAccessDenial, findSwitchoverDenial } from "../../api/kinds/access";
 import { readForcedDemotion, formatForcedDemotion } from "../../api/kinds/deposed";

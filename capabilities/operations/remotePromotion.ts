@@ -1,6 +1,6 @@
 /**
  * Planned promotion of a replica cluster whose source is in another Kubernetes cluster. This cluster's
- * primary requests a switchover, and the source's controller performs it (capabilities/sites/remoteSite.ts).
+ * primary requests a switchover, and the source's controller performs it (failover/sites/remoteSite.ts).
  * Neither spec changes.
  */
 import { getErrorMessage } from "../../lib/errorMessage";

@@ -1,7 +1,7 @@
 /**
  * Rolls out the external certificate from `spec.tls.secretName` or `spec.tls.issuer` to the MySQL port. It is
  * copied to `<cluster>-tls`, so an invalid or deleted source Secret changes nothing. It is served only once
- * all members connect to each other on the admin port (api/wire/agent.ts, ADMIN_PORT).
+ * all members connect to each other on the admin port (api/wire/agent.ts, MYSQL_ADMIN_PORT).
  */
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";

@@ -6,7 +6,7 @@
  * findForeignObject (apply.ts, tls/), and uses deleteIfOwnedByCluster whenever it deletes by name alone.
  *
  * Two kinds of unlabelled object also belong to the cluster: a certificate signed by its CA (tls/), and the
- * data volume of a pod of one of its StatefulSets (instances/retire.ts, operations/).
+ * data volume of a pod of one of its StatefulSets (instances/scaleIn.ts, operations/).
  */
 import { LABEL } from "../../api/kinds/labels";
 import { INSTANCES_GROUP, type MemberGroupName } from "../../api/kinds/members";

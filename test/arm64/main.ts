@@ -1,5 +1,5 @@
 /**
- * `make arm64`: runs the supervisor, agent and mysqld of the arm64 images under QEMU, and checks that they
+ * `make test-arm64`: runs the supervisor, agent and mysqld of the arm64 images under QEMU, and checks that they
  * start, accept a write and stop. Emulation is ten times slower than native, so the run says nothing about
  * performance.
  */

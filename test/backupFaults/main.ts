@@ -1,5 +1,5 @@
 /**
- * `make backup-faults N=200 SEED=1 [FROM=12] [FAULT=…] [STORE=s3] [LANES=2]`: injects a fault into each
+ * `make test-backup-faults N=200 SEED=1 [FROM=12] [FAULT=…] [STORE=s3] [LANES=2]`: injects a fault into each
  * backup, restore and period of archiving, using real members under constant writes, the real archiver, real
  * Jobs and real stores. Prints a line per incident and a summary table. The first failed incident stops the
  * run and saves diagnostics in out/backup-faults-failure/. NAME= sets the file names in out/, so that two

@@ -23,7 +23,7 @@ export interface FaultCampaign {
   /** The base name of the files in out/. Concurrent runs need different names. */
   readonly name: string;
   readonly seed: number;
-  /** The `make faults` variables that reproduce the run. */
+  /** The `make test-faults` variables that reproduce the run. */
   readonly words: string;
   readonly runs: readonly ClusterFaultRun[];
   readonly largeMegabytes: number;

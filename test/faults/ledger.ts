@@ -15,7 +15,7 @@ import type { FaultIncidentPlan } from "./plan";
 import { describeIncidentFaults, summariseIncidentTimings, type IncidentTimings } from "./report";
 
 export interface FaultLedgerEntry extends IncidentTimings {
-  /** The `make faults` variables that reproduce the run. `n` is the incident's number in that run. */
+  /** The `make test-faults` variables that reproduce the run. `n` is the incident's number in that run. */
   readonly run: string;
   readonly n: number;
   readonly commit: string;

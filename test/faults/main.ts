@@ -1,5 +1,5 @@
 /**
- * `make faults N=… SEED=… [MEMBERS=1|2|3|5|2+witness] [FAULT=…] [TOPOLOGY=async|group|writers]
+ * `make test-faults N=… SEED=… [MEMBERS=1|2|3|5|2+witness] [FAULT=…] [TOPOLOGY=async|group|writers]
  * [DURABILITY=disk]`: injects faults into real agents and mysqlds. Prints a line per incident and a table by
  * fault, and writes out/faults.json. The first failed incident stops the run and saves diagnostics in
  * out/faults-failure/. The arguments `ci` and `ci group` select the faults that `make test` runs.

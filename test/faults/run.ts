@@ -81,7 +81,7 @@ interface ClusterRunOptions {
   readonly failure: string;
   /** The file to which a line is appended for each incident. */
   readonly records: string;
-  /** The `make faults` variables that reproduce the run. */
+  /** The `make test-faults` variables that reproduce the run. */
   readonly words: string;
 }
 

@@ -29,6 +29,8 @@ describe.each([
     );
     expect(output).toContain(step);
     expect(output).toMatch(/\d{3,} acknowledged rows are on all 3 instances/);
-    expect(await user.runShell([settings, "make shell"], "kubectl porpoise status shop")).toContain("shop-0");
+    expect(await user.runShell([settings, "make sandbox-shell"], "kubectl porpoise status shop")).toContain(
+      "shop-0",
+    );
   });
 });

@@ -1,7 +1,7 @@
 /**
- * `make fuzz`: feeds mutated input to every parser, in a worker with memory and time limits. MINUTES=1 is the
+ * `make test-fuzz`: feeds mutated input to every parser, in a worker with memory and time limits. MINUTES=1 is the
  * total duration, SEED=1 is the first seed, and TARGET=name selects one parser. Failing inputs are saved in
- * out/fuzz. Reproduce one with `make fuzz TARGET=name SEED=n COUNT=1`.
+ * out/fuzz. Reproduce one with `make test-fuzz TARGET=name SEED=n COUNT=1`.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -83,7 +83,7 @@ function report({ target: name, tried, fault }: FuzzTargetResult): void {
     FUZZ_TARGETS.find((target) => target.name === name)?.generateInput(createSeededRandom(seed)) ?? "",
   );
   console.log(
-    `${name}: failed on input ${path}\n${error}\nto reproduce: make fuzz TARGET=${name} SEED=${seed} COUNT=1`,
+    `${name}: failed on input ${path}\n${error}\nto reproduce: make test-fuzz TARGET=${name} SEED=${seed} COUNT=1`,
   );
 }
 

@@ -1,5 +1,5 @@
 /**
- * `make proxy-faults [PROXY=haproxy,router] [N=50] [SEED=1] [FROM=12] [FAULT=…] [TOPOLOGY=…]`: injects random
+ * `make test-proxy-faults [PROXY=haproxy,router] [N=50] [SEED=1] [FROM=12] [FAULT=…] [TOPOLOGY=…]`: injects random
  * faults into real members and proxies while the example clients of docs/drivers.md use each proxy. After
  * each fault, no acknowledged row may be lost, no connection may be on the wrong member, and every client
  * must keep writing. The first failed incident stops the run and saves logs in out/proxy-faults-failure/.

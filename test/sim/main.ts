@@ -1,5 +1,5 @@
 /**
- * `make sim` runs many fault schedules, by default in two processes: --schedules N [--from N] [--workers N].
+ * `make test-sim` runs many fault schedules, by default in two processes: --schedules N [--from N] [--workers N].
  * `--seed N` replays one schedule and prints its events. A failing schedule is printed with its seed and the
  * faults needed to reproduce it. --ledger continues after the last recorded run and records this one, even if
  * a signal or --minutes N stops it early.

@@ -1,7 +1,7 @@
 /**
  * Runs random fault schedules on small clusters (protocol.md, Verification). A failure prints its seed, its
  * shrunk faults and its trace, and `npm run sim -- --seed N` replays it. These tests use a few fixed seeds.
- * CI runs `make sim` from the first seed, and new seeds are explored in manual runs.
+ * CI runs `make test-sim` from the first seed, and new seeds are explored in manual runs.
  */
 import { expect, test } from "vitest";
 import ledger from "../../docs/figures/simulation.json";
@@ -14,7 +14,7 @@ import {
 } from "./schedule";
 
 const BASIC_SCHEDULES = 100;
-/** Seeds above the recorded range have harder schedules, which only manual runs of `make sim` reach. */
+/** Seeds above the recorded range have harder schedules, which only manual runs of `make test-sim` reach. */
 const HARDER_SCHEDULES = 150;
 
 function explain(verdict: FaultScheduleResult): string {

@@ -1,12 +1,12 @@
 /**
- * `make sweep` checks whether any MySQL option that admission accepts can break a cluster.
+ * `make test-sweep` checks whether any MySQL option that admission accepts can break a cluster.
  *
  * - SEED=7 determines the order and grouping of options. It defaults to the current time and is printed.
  * - N=4 limits the number of groups. By default, all are tested.
  * - ONLY=a,b tests only these options.
  * - WAY=start selects one mode: start, creation or online (see trial.ts).
  * - GROUP=1 is the number of options that share a cluster. It defaults to 80.
- * - MINUTES=4 starts no trial that would finish later. Continue with `make sweep RESUME=1`.
+ * - MINUTES=4 starts no trial that would finish later. Continue with `make test-sweep RESUME=1`.
  *
  * If a group of options breaks its cluster, the sweep isolates the responsible options and retries the rest.
  */
@@ -155,7 +155,8 @@ async function main(): Promise<void> {
   }
   printSummary(sweep);
   save(sweep);
-  if (sweep.queue.length > 0) console.log(`${sweep.queue.length} clusters are left: make sweep RESUME=1`);
+  if (sweep.queue.length > 0)
+    console.log(`${sweep.queue.length} clusters are left: make test-sweep RESUME=1`);
   process.exitCode = sweep.stopped.length > 0 ? 1 : 0;
 }
 

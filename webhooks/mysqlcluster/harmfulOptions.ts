@@ -1,6 +1,6 @@
 /**
  * Rejects values that MySQL accepts but that break a cluster, for example because no member could become the
- * primary or no replica could connect. `make sweep` searches for such values.
+ * primary or no replica could connect. `make test-sweep` searches for such values.
  */
 import { getCollationCharset } from "../../api/plan/effectiveOptions";
 import { toBareOptionName } from "../../api/mysql/options";

@@ -1,5 +1,5 @@
 /**
- * Assigns synthetic GTIDs (outside/positions.ts) to the transactions of a log, starting from an anchor
+ * Assigns synthetic GTIDs (migration/positions.ts) to the transactions of a log, starting from an anchor
  * position. Pure.
  */
 import { BINLOG_EVENT, EVENT_HEADER_BYTES, BINLOG_MAGIC } from "../../api/mysql/binlog";

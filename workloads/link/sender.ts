@@ -8,7 +8,8 @@ import { buildHeartbeatEvent, formatLinkLogName, buildRotateEvent } from "./even
 import { BinlogPacketWriter } from "./writer";
 
 /**
- * The replica's heartbeat period is one second, and it disconnects after four periods (sql.ts, changeSource).
+ * The replica's heartbeat period is one second, and it disconnects after four periods
+ * (`buildChangeSourceSql`).
  */
 export const LINK_HEARTBEAT_INTERVAL_MS = 1_000;
 /** The delay between polls for a commit. It starts at about the duration of a typical commit. */

@@ -16,7 +16,7 @@ import type { MysqldActionHandler, MysqldActionContext } from "./context";
 import { closeMysqldToClients, isMysqldFenced } from "../../mysqld/gate";
 
 /**
- * The deadline for offline_mode and KILL. The lease leaves FENCE_MS, and the remainder is reserved for
+ * The deadline for offline_mode and KILL. The lease leaves FENCE_BUDGET_MS, and the rest is reserved for
  * SIGKILL (I7).
  */
 const CONFIRM_TIMEOUT_MS = FENCE_BUDGET_MS - 10;

@@ -1,7 +1,7 @@
 /**
  * Identifies pods that must not be deleted, because their data would disappear with them and the other
  * members could not restore the data and the vote. This applies to deleted volumes
- * (instances/deletedVolumes.ts) and emptyDir storage (instances/podData.ts).
+ * (instances/deletedVolumes.ts) and emptyDir storage (instances/emptyDirStorage.ts).
  */
 import { countToleratedFailures } from "../../../api/plan/quorum";
 import type { ObservedInstance } from "./instance";

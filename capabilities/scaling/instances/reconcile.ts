@@ -176,7 +176,7 @@ function buildApplyOptions(context: ReconcileContext): ObjectApplyOptions {
 
 /**
  * A stopped cluster starts no pods, and stop.ts scales down the running ones in order. Otherwise all members
- * start together, except those whose volumes are being populated (operations/filling.ts). An orphaned pod is
+ * start together, except those whose volumes are being populated (operations/volumeRefill.ts). An orphaned pod is
  * kept for the StatefulSet that will adopt it (storage/template.ts).
  */
 function computeReplicas(

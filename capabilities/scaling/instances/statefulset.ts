@@ -13,7 +13,7 @@ import { getIgnoredRestartTime } from "./rolloutRestart";
 import { buildInstanceSelector, buildMemberLabels, buildMemberPodTemplate, type MemberPodInput } from "./pod";
 
 /**
- * Preserves the annotations for populating the volume (operations/filling.ts) and resizing the pod
+ * Preserves the annotations for populating the volume (operations/volumeRefill.ts) and resizing the pod
  * (cluster/podResize.ts).
  */
 function pickPreservedAnnotations(existing: StatefulSet | undefined): Record<string, string> {

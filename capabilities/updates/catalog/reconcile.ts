@@ -19,7 +19,7 @@ import { resolveCatalogImage, resolvePatchUpgradeImage, type DesiredImage } from
 
 /**
  * A newly recorded image takes effect in the next reconciliation. The current one still sees the previous
- * image and creates no pods with the new one (run/keptEngine.ts).
+ * image and creates no pods with the new one (run/pinnedRepository.ts).
  */
 export async function reconcileImageCatalog(
   context: ReconcileContext,

@@ -1,5 +1,5 @@
 /**
- * `make statements [MB=300] [MBIT=100] [HOLD_S=15] [ONLY=name,name]`: measures how one client's statement
+ * `make test-statements [MB=300] [MBIT=100] [HOLD_S=15] [ONLY=name,name]`: measures how one client's statement
  * affects other writing clients, at realistic sizes, on three real members with 100 Mbit/s links. Prints a
  * line per statement. No statement may cause an election (docs/adr/0009).
  */

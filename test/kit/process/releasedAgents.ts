@@ -16,7 +16,7 @@ export const RELEASE_0_3_0 = "182b52a9";
 
 /**
  * Builds the pod programs of a commit from the git history, once. Returns their directory, for the `programs`
- * option of `Cluster.start`.
+ * option of `LoopbackCluster.start`.
  */
 export async function buildReleasedPrograms(commit: string): Promise<string> {
   const parent = join(CHECKOUT_ROOT, "out/released-programs");

@@ -1,5 +1,5 @@
 /**
- * The first part of `make sweep`: with every option that admission accepts set far from its default, a member
+ * The first part of `make test-sweep`: with every option that admission accepts set far from its default, a member
  * must start, become primary and accept a write. The command in a test's title reproduces it and finds the
  * responsible option. SEED= changes the grouping, which is otherwise fixed so that a new failure points to a
  * code change.
@@ -18,7 +18,7 @@ const groups = groupOptionSettings(SEED, { size: SIZE, isWanted: isChangeableAft
 );
 
 test.each(groups)(
-  `mysqld works with non-default option group $at (make sweep SEED=${SEED} GROUP=${SIZE} WAY=start)`,
+  `mysqld works with non-default option group $at (make test-sweep SEED=${SEED} GROUP=${SIZE} WAY=start)`,
   async ({ settings }) => {
     expect(settings.length).toBeGreaterThan(SIZE / 2);
     const { stopped, unusable } = await runOptionTrial("start", settings);

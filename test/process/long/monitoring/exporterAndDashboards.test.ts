@@ -35,7 +35,7 @@ const DASHBOARDS = {
   controller: CONTROLLER_DASHBOARD,
 };
 
-/** PICTURES=1 (`make dashboards`) regenerates the images in docs/monitoring.md from two minutes of data. */
+/** PICTURES=1 (`make test-dashboards`) regenerates the images in docs/monitoring.md from two minutes of data. */
 const [PICTURES, PICTURE_MS] = process.env["PICTURES"]
   ? [PUBLISHED_RESULTS_DIRECTORY, 120_000]
   : [TEST_OUTPUT_DIRECTORY, 0];
