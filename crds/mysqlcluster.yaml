@@ -1319,6 +1319,13 @@ spec:
                       description: >-
                         rolling restarts one instance at a time, replicas first, and switches over before restarting
                         the primary. onDelete updates a pod only when you delete it.
+                    preflight:
+                      type: string
+                      enum: [full, autoscaler, none]
+                      description: >-
+                        What is checked before a healthy pod is replaced. full, the default, checks references,
+                        admission, nodes and images. autoscaler omits the nodes, for use when they are created on
+                        demand. none disables the checks.
                     canary:
                       type: integer
                       format: int32

@@ -847,6 +847,8 @@ export interface MySQLClusterSpecOverridesItem {
 export interface MySQLClusterSpecUpdate {
   /** rolling restarts one instance at a time, replicas first, and switches over before restarting the primary. onDelete updates a pod only when you delete it. Default: "rolling". */
   readonly strategy?: "rolling" | "onDelete";
+  /** What is checked before a healthy pod is replaced. full, the default, checks references, admission, nodes and images. autoscaler omits the nodes, for use when they are created on demand. none disables the checks. */
+  readonly preflight?: "full" | "autoscaler" | "none";
   /** Number of instances to update first. The others wait until you set this field to 0 or revert the change. Default: 0. */
   readonly canary?: number;
   /** Whether Porpoise switches over automatically before updating the primary, or waits for a manual switchover. Default: "switchover". */

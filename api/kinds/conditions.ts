@@ -53,6 +53,8 @@ export const CONDITION_REASONS = {
     "SecretIncomplete",
     "Unschedulable",
     "ImagePull",
+    "PreflightFailed",
+    "ContainerFailing",
     "AgentUnreachable",
     "RestoreFailed",
     "InitFailed",

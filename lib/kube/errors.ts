@@ -73,6 +73,35 @@ export function describePodCreationRejection(text: string): PersistentApiRejecti
   return { reason: isQuotaError ? "QuotaExceeded" : "Forbidden", message };
 }
 
+/** The API server distinguishes these causes only in its message. The first match applies. */
+const POD_REJECTION_SUBJECTS = [
+  ["permission", /cannot create resource "pods"|does not support dry run/],
+  ["quota", /exceeded quota/],
+  ["serviceAccount", /error looking up service account/],
+  ["priorityClass", /no PriorityClass with name/],
+  ["runtimeClass", /RuntimeClass "[^"]*" not found/],
+  ["resources", /failed quota|(usage|ratio) per (Container|Pod)|\.resources\.(requests|limits)/],
+] as const;
+
+export interface PodRejection {
+  /** "permission" means that the request itself is not allowed, which says nothing about the pod. */
+  readonly subject: (typeof POD_REJECTION_SUBJECTS)[number][0] | "other";
+  readonly message: string;
+}
+
+/** Classifies the error from creating a pod. Returns undefined if it is transient. */
+export function classifyPodRejection(error: unknown): PodRejection | undefined {
+  if (!(error instanceof KubeError) || !isPersistent(error)) return undefined;
+  const subject = POD_REJECTION_SUBJECTS.find(([, pattern]) => pattern.test(error.reason))?.[0] ?? "other";
+  return {
+    subject,
+    message: toSingleLine(sortCauses(error.reason.replace(/^pods "[^"]*" is forbidden: /, ""))),
+  };
+}
+
+const isPersistent = (error: KubeError): boolean =>
+  (isDefinitiveApiRejection(error) || isWebhookUnavailable(error)) && !TRANSIENT_ERROR.test(error.reason);
+
 function suggestRemedy(text: string, isQuotaError: boolean): string {
   if (LIMIT_RANGE_ERROR.test(text))
     return "The limit comes from a LimitRange in this namespace: set spec.resources.limits";
@@ -95,13 +124,7 @@ function sortCauses(text: string): string {
 
 /** Returns undefined if all the errors are transient. */
 export function findPersistentApiRejection(errors: readonly unknown[]): PersistentApiRejection | undefined {
-  const persistent = errors
-    .flatMap(unwrapKubeErrors)
-    .filter(
-      (error) =>
-        (isDefinitiveApiRejection(error) || isWebhookUnavailable(error)) &&
-        !TRANSIENT_ERROR.test(error.reason),
-    );
+  const persistent = errors.flatMap(unwrapKubeErrors).filter(isPersistent);
   const isQuotaError = ({ reason }: KubeError): boolean => QUOTA_ERROR.test(reason);
   const quota = describeRejections(
     persistent.filter(isQuotaError),

@@ -36,6 +36,7 @@ export function withKubeRequestMetrics(
   return overrideKubeMethods(kube, {
     apply: (object) => count("apply", object, kube.apply(object)),
     create: (object) => count("create", object, kube.create(object), (created) => (created ? 201 : 409)),
+    dryRunCreate: (object) => count("create", object, kube.dryRunCreate(object)),
     get: (ref) => count("get", ref, kube.get<never>(ref), (found) => (found === undefined ? 404 : 200)),
     list: (query) => count("list", query, kube.list<never>(query)),
     patch: (ref, change) => count("patch", ref, kube.patch<never>(ref, change)),

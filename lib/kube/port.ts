@@ -70,6 +70,8 @@ export interface KubeClient {
   apply<T extends KubeObject>(object: T): Promise<T>;
   /** Returns the stored object, or false if one with that name already exists. */
   create(object: KubeObject): Promise<KubeObject | false>;
+  /** Returns what `create` would store after admission, without storing it. Needs the same permission. */
+  dryRunCreate<T extends KubeObject>(object: T): Promise<T>;
   /** Returns undefined if the object does not exist. */
   get<T extends KubeObject>(ref: KubeObjectRef): Promise<T | undefined>;
   list<T extends KubeObject>(query: KubeListQuery): Promise<T[]>;

@@ -25,6 +25,7 @@ export function withKubeSecretRedaction(kube: KubeClient, redactor: SecretRedact
   return overrideKubeMethods(kube, {
     apply: async (object) => registerSecret(await redactErrors(kube.apply(redactEvent(object)))),
     create: (object) => redactErrors(kube.create(redactEvent(object))),
+    dryRunCreate: (object) => redactErrors(kube.dryRunCreate(object)),
     get: async (ref) => registerSecret(await kube.get(ref)) as never,
     list: async (query) => (await kube.list(query)).map((object) => registerSecret(object)) as never,
     patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) =>

@@ -41,7 +41,7 @@ their account has only limited read access. The controller's account has write a
 By default, each account's rules are in a ClusterRole. If Porpoise [watches specific namespaces](install.md#watching-specific-namespaces),
 they are in a Role in each of those namespaces, and the ClusterRole covers only cluster-scoped resources.
 
-Neither account can \`exec\` into pods, create pods directly, or modify nodes, namespaces, CRDs or other webhooks. Installing
+Neither account can \`exec\` into pods, or modify nodes, namespaces, CRDs or other webhooks. Installing
 Porpoise requires more: cluster-admin, or permission to create CRDs, ClusterRoles with the rules below, webhook configurations and
 any object in \`${OPERATOR_NAMESPACE}\`.
 

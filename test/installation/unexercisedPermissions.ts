@@ -38,6 +38,9 @@ export const UNEXERCISED_PERMISSIONS: Readonly<Record<string, string>> = {
   "porpoise.dev/mysqlreadpools get": "needed for autoscaled pools",
   "porpoise.dev/mysqlreadpools/status patch": "needed for autoscaled pools",
   "pods/resize patch": "in-place resizing needs a kubelet, which the test does not run",
+  "pods create": "preflight checks apply only to scheduled pods, and the test has no nodes",
+  "nodes list": "needed for preflight checks",
+  "persistentvolumes get": "needed for preflight checks",
   "batch/jobs list": "checks whether a Job still uses a bundle ConfigMap",
   "authorization.k8s.io/localsubjectaccessreviews create":
     "needed for a replica cluster or a clone in another namespace",

@@ -187,8 +187,17 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   ),
   {
     name: "update",
-    one: { update: { strategy: "onDelete", agent: "now", canary: 1, settle: "5m", primary: "manual" } },
-    other: { update: { strategy: "rolling", agent: "now", settle: "1h" } },
+    one: {
+      update: {
+        strategy: "onDelete",
+        agent: "now",
+        canary: 1,
+        preflight: "none",
+        settle: "5m",
+        primary: "manual",
+      },
+    },
+    other: { update: { strategy: "rolling", agent: "now", settle: "1h", preflight: "autoscaler" } },
   },
   buildCase("maintenance", (n) => ({
     maintenance: {

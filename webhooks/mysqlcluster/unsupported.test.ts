@@ -209,6 +209,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "inheritedMetadata.labels": ["capabilities/core/run/inheritedMetadata.ts", "...labels"],
   "inheritedMetadata.annotations": ["capabilities/core/run/inheritedMetadata.ts", "...annotations"],
   "update.strategy": ["capabilities/updates/rollout/reconcile.ts", "update.strategy"],
+  "update.preflight": ["capabilities/core/run/preflight/check.ts", "update.preflight"],
   "update.canary": ["capabilities/updates/rollout/pacing.ts", "canary"],
   "update.settle": ["capabilities/updates/rollout/reconcile.ts", "parseDurationMs(settle)"],
   "update.primary": ["capabilities/updates/rollout/pacing.ts", 'primary === "manual"'],

@@ -10,6 +10,30 @@ export const rolloutReconciler: Reconciler = {
   name: "rollout",
   rights: [
     { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "delete"], why: "restarts pods one at a time" },
+    {
+      apiVersion: "v1",
+      kinds: ["Pod"],
+      verbs: ["list", "create"],
+      why: "checks a replacement pod with a dry run and a trial pod before it deletes a healthy one",
+    },
+    {
+      apiVersion: "v1",
+      kinds: ["ResourceQuota"],
+      verbs: ["list"],
+      why: "checks that a replacement pod fits the quota",
+    },
+    {
+      apiVersion: "v1",
+      kinds: ["Node"],
+      verbs: ["list"],
+      why: "checks that a node can hold a replacement pod. Optional",
+    },
+    {
+      apiVersion: "v1",
+      kinds: ["PersistentVolume"],
+      verbs: ["get"],
+      why: "finds the nodes that can attach a replacement pod's volumes. Optional",
+    },
   ],
   only: "running",
   reconcile: reconcileRollout,

@@ -71,6 +71,8 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   IssuerFailed: "check cert-manager and the issuer",
   Unschedulable: "add node capacity, or reduce the resource requests or placement constraints",
   ImagePull: "check the image name and the image pull secrets",
+  PreflightFailed: "check the image name and the image pull secrets",
+  ContainerFailing: "check the image name and the image pull secrets",
   AgentUnreachable: "check the network between the controller and the MySQL pods",
   RestoreFailed: FIX_REPORTED,
   InitFailed: FIX_REPORTED,

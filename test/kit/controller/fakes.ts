@@ -295,6 +295,10 @@ export class FakeKube implements KubeClient {
     return stored;
   }
 
+  async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
+    return object;
+  }
+
   async get<T extends KubeObject>(ref: KubeObjectRef): Promise<T | undefined> {
     return this.find<T>(describeObjectRef(ref));
   }

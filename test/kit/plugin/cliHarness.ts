@@ -94,7 +94,7 @@ export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
     return super.delete(ref, uid);
   }
 
-  async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
+  override async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
     this.authorise("create", object);
     for (const warning of this.warnings) this.warned(warning);
     return object;
