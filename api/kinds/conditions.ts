@@ -45,6 +45,7 @@ export const CONDITION_REASONS = {
     "Refused",
     "NameTaken",
     "ForeignVolumes",
+    "VolumeUnavailable",
     "DataLost",
     "UpgradeBlocked",
     "Broken",

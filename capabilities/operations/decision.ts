@@ -32,6 +32,8 @@ export interface OperationDecision<Effect = unknown> {
   readonly restart?: readonly string[];
   /** Agents from older releases have to be updated now. */
   readonly needsCurrentAgents?: true;
+  /** The operation needs a rolling restart. Its own `at` decides when, so no maintenance window applies. */
+  readonly awaitsRollout?: boolean;
   /** A switchover is in progress, so no instance may be restarted. */
   readonly handsOver?: boolean;
   /** An instance is shutting down but still looks ready, so no other instance may be disrupted. */

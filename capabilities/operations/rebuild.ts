@@ -156,7 +156,7 @@ function beginInstanceRebuild(
   steps: readonly OperationStepState[],
 ): OperationDecision<WipeVolumeEffect> {
   const { name } = instance;
-  const refused = findRejection(situation, instance);
+  const refused = findRejection(situation, instance) ?? situation.claims.get(name)?.problem;
   if (refused !== undefined) return { steps, end: buildFailedOutcome(refused, "Refused") };
   const waitsFor = findBlocker(situation, instance);
   if (waitsFor !== undefined) return { steps, waitsFor };

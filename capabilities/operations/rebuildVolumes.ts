@@ -5,6 +5,7 @@ import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import type { KubeObject } from "../../lib/kube/objects";
 import { getVolumeFillState, getDataClaimRef } from "../backup/jobs/fillVolume";
 import type { ObservedInstance } from "../core/cluster/instance";
+import { findVolumeReplacementProblem, readStorageEnvironment } from "../core/cluster/volumeProvisioning";
 import type { ReconcileContext } from "../core/run/context";
 import type { ObservedClusterState } from "../core/run/observed";
 import { findRebuildBackup, type RebuildBackupChoice } from "./chooseBackup";
@@ -16,6 +17,8 @@ interface Claim {
   readonly going: boolean;
   /** A backup was restored to it. */
   readonly filled: boolean;
+  /** The field, cause and remedy if no replacement could be provisioned. */
+  readonly problem?: string | undefined;
 }
 
 export interface RebuildFacts {
@@ -57,11 +60,15 @@ async function readClaims(
 ): Promise<ReadonlyMap<string, Claim>> {
   const claims = new Map<string, Claim>();
   if (usesEphemeralStorage(context.cluster.spec)) return treatPodsAsClaims(context, instances);
+  const environment = await readStorageEnvironment(context.kube, context.cluster);
   for (const instance of instances) {
     const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, instance));
     const { uid, deletionTimestamp } = claim?.metadata ?? {};
     const filled = getVolumeFillState(claim) === "filled";
-    if (uid !== undefined) claims.set(instance, { uid, filled, going: deletionTimestamp !== undefined });
+    const member = context.members.all.find(({ name }) => name === instance);
+    const problem = member && findVolumeReplacementProblem(context.cluster, member, environment);
+    if (uid !== undefined)
+      claims.set(instance, { uid, filled, problem, going: deletionTimestamp !== undefined });
   }
   return claims;
 }

@@ -60,7 +60,7 @@ export async function reconcileOperations(
   if (!first) return {};
   const active = await setRecordOwner(store, first, metadata);
   const decision = await advanceOperation({ context, store, known: dependencies }, active);
-  const { end, onRecord = active } = decision ?? {};
+  const { end, awaitsRollout, onRecord = active } = decision ?? {};
   const { instances = [] } = context.observed;
   const isNamed = ({ name: instance }: ObservedInstance) => decision?.restart?.includes(instance) === true;
   const why = `requested by MySQLOperation ${active.metadata.name}`;
@@ -70,6 +70,7 @@ export async function reconcileOperations(
     operation: {
       name: active.metadata.name,
       ...(decision && selectDisruptions(decision)),
+      awaitsRollout,
       ...(end && { end: () => finishOperation(store, onRecord, end) }),
     },
     instances: instances.map((one) =>

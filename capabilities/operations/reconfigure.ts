@@ -112,7 +112,7 @@ function waitOrRollBack(
   const isRefused = "refused" in blocker;
   const phase = isRefused ? "Failed" : "Running";
   const current = buildSteps("Succeeded", isOnline ? phase : "Succeeded", isOnline ? "Pending" : phase);
-  if (!isRefused) return { steps: current, waitsFor: blocker.waitsFor };
+  if (!isRefused) return { steps: current, waitsFor: blocker.waitsFor, awaitsRollout: !isOnline };
   return rollBack(situation, current, buildFailedOutcome(`${blocker.refused.replace(/\.$/, "")}.`));
 }
 

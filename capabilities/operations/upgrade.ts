@@ -195,7 +195,7 @@ function trackRollout(situation: UpgradeSituation): OperationDecision<WriteVersi
     failure === undefined
       ? (cluster.status?.rollout?.waitingFor ?? unready ?? "the next restart")
       : `an instance to recover (${failure})`;
-  return { steps: currentSteps, waitsFor };
+  return { steps: currentSteps, waitsFor, awaitsRollout: true };
 }
 
 function buildRolloutSteps(situation: OperationSituation): readonly OperationStepState[] {

@@ -5,6 +5,7 @@ import { clusterStopReconciler, instancesReconciler, scaleInReconciler } from ".
 import { ReadPoolCache } from "./pools/readPoolCache";
 import { createReadPoolReconciler } from "./pools/reconciler";
 import { podResizeReconciler } from "./resources/reconciler";
+import { claimsReconciler } from "./storage/claims";
 import { storageReconciler } from "./storage/reconciler";
 import { watchOwned, watchResource } from "../watching";
 
@@ -27,6 +28,7 @@ export const scalingCapability: CapabilityDefinition = {
       ],
       reconcilers: [
         instancesReconciler,
+        claimsReconciler,
         createReadPoolReconciler(pools),
         storageReconciler,
         scaleInReconciler,

@@ -1,19 +1,15 @@
 /** Describes how long clients cannot write while a plan is executed. */
+import { INSTANCES_GROUP } from "../../api/kinds/members";
 import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import {
-  findPlanStep,
-  SWITCHOVER_DOWNTIME_MS,
-  type ChangePlanStep,
-  type PlanStepOfKind,
-} from "../../api/plan/plan";
+import { findPlanStep, SWITCHOVER_DOWNTIME_MS, type ChangePlanStep } from "../../api/plan/plan";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 
 const formatSeconds = (ms: number): string => `${ms / 1_000} s`;
 
-type Rolling = PlanStepOfKind<"restart" | "renew" | "exchange">;
-
-const hasSwitchover = ({ leaderUnknown, steps }: Rolling): boolean =>
-  leaderUnknown || steps.some((step) => step.do === "switchover");
+function hasSwitchover(step: ChangePlanStep): boolean {
+  if (step.do === "remove") return step.switchover;
+  return "leaderUnknown" in step && (step.leaderUnknown || step.steps.some((one) => one.do === "switchover"));
+}
 
 /** Returns one line for each cause of write downtime. */
 export function describeWriteDowntime(
@@ -21,14 +17,8 @@ export function describeWriteDowntime(
   { instances, witness }: DefaultedMySQLClusterSpec,
 ): ValidationProblem[] {
   const restart = findPlanStep(steps, "restart");
-  const renewal = findPlanStep(steps, "renew");
-  const switchesOver =
-    steps.some((step) => step.do === "remove" && step.switchover) ||
-    [restart, renewal, findPlanStep(steps, "exchange")].some(
-      (step) => step !== undefined && hasSwitchover(step),
-    );
-  const restartsMysql =
-    restart?.steps.some((step) => step.do === "restart" && /-\d+$/.test(step.name)) === true;
+  const switchesOver = steps.some(hasSwitchover);
+  const restartsMysql = restart?.outdated.some(({ group }) => group === INSTANCES_GROUP) === true;
   const { usual, seldomOver } = SWITCHOVER_DOWNTIME_MS;
   const lines = [
     switchesOver

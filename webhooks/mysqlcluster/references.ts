@@ -135,10 +135,20 @@ export function isSameObjectReference(a: ObjectName, b: ObjectName): boolean {
   return a.kind === b.kind && a.name === b.name && a.namespace === b.namespace;
 }
 
-function listStorageReferences({ storage, readReplicas = [] }: Spec): MaybeReference[] {
+function listStorageReferences({ storage, overrides = [], readReplicas = [] }: Spec): MaybeReference[] {
   const kind = "StorageClass";
   return [
     { kind, path: ["spec", "storage", "storageClass"], name: storage?.storageClass },
+    ...(storage?.extra ?? []).map((volume, i): MaybeReference => ({
+      kind,
+      path: ["spec", "storage", "extra", i, "storageClass"],
+      name: volume.storageClass,
+    })),
+    ...overrides.map((override, i): MaybeReference => ({
+      kind,
+      path: ["spec", "overrides", i, "storage", "storageClass"],
+      name: override.storage?.storageClass,
+    })),
     ...readReplicas.map((pool, i): MaybeReference => ({
       kind,
       path: ["spec", "readReplicas", i, "storage", "storageClass"],

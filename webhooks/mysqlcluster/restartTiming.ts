@@ -7,23 +7,35 @@ import { formatCount } from "../../lib/formatCount";
 
 type Spec = DefaultedMySQLClusterSpec;
 
-/** Returns nothing if the user deletes the pods manually. Windows are described only if `now` is given. */
+/** Windows are described only if `now` is given. */
 export function describeRestartTiming(
   steps: readonly ChangePlanStep[],
   spec: Spec,
   now: Date | undefined,
 ): ValidationProblem[] {
   const restart = findPlanStep(steps, "restart");
-  if (restart === undefined || restart.byHand) return [];
-  return [...(now ? describeWindowWait(spec, now) : []), ...describeUpdatePolicy(restart, spec)];
+  const policy = restart?.byHand === false ? describeUpdatePolicy(restart, spec) : [];
+  return [...(now ? describeWindowWait(steps, spec, now) : []), ...policy];
 }
 
-function describeWindowWait({ maintenance }: Spec, now: Date): ValidationProblem[] {
+/** Says of each disruptive step whether it waits for the window. */
+function describeWindowWait(
+  steps: readonly ChangePlanStep[],
+  { maintenance }: Spec,
+  now: Date,
+): ValidationProblem[] {
   const { windows, restarts } = maintenance ?? {};
   if (restarts !== "window" || isAnyWindowOpen(windows, now)) return [];
   const opens = findNextWindow(windows, now)?.from.toISOString().slice(0, 16).replace("T", " ");
   const when = opens === undefined ? "a window that never opens" : `${opens} UTC`;
-  return [createPlanEntry(["spec", "maintenance"], `window: restarts wait for ${when}`)];
+  const lines = steps.flatMap((step) => {
+    if (step.do === "restart" && !step.byHand) return [`restarts wait for ${when}`];
+    if (step.do === "exchange") return [`volume replacements wait for ${when}`];
+    if (step.do === "remove" && step.switchover)
+      return ["does not apply to the switchover that removes the primary"];
+    return step.do === "renew" ? ["does not apply to update.agent: now"] : [];
+  });
+  return [...new Set(lines)].map((line) => createPlanEntry(["spec", "maintenance"], `window: ${line}`));
 }
 
 function describeUpdatePolicy(restart: PlanStepOfKind<"restart">, { update }: Spec): ValidationProblem[] {

@@ -34,6 +34,8 @@ function validateGroupSize(
   const [before, after] = [sizeOf(previous), sizeOf(next)];
   const [was, is] = [parseQuantity(before), parseQuantity(after)];
   const known = listGroupVolumeSizes(previous, group);
+  // Claims that are not bound yet are recreated with the new size.
+  if (known.length === 0 && previous.status?.volumes !== undefined) return [];
   const least = known.length === 0 ? was : Math.min(...known);
   if (is > was) return is > least && group === INSTANCES_GROUP ? requireExpandableClass(change, path) : [];
   const got = `${before} -> ${after}`;
@@ -106,13 +108,19 @@ export function validateDeletedVolumes({ next, previous }: ClusterAdmissionChang
 export const warnStorageClassRemoved = (path: FieldPath): ValidationProblem =>
   createAdvice(path, "Existing volumes keep their StorageClass. To move them to another class, name it.");
 
-/** Whether the status shows the instance's data volume on this class, so that naming it moves nothing. */
-export const hasVolumeOfClass = (
-  { previous }: ClusterAdmissionChange,
+/** Whether the status, which lists only bound claims, shows that the instance has no data volume yet. */
+export const hasNoVolume = ({ previous }: ClusterAdmissionChange, instance: string): boolean =>
+  previous?.status?.volumes !== undefined &&
+  !listDataVolumeStatuses(previous.status).some((one) => one.instance === instance);
+
+/** Whether naming this class leaves the instance's data where it is. */
+export const needsNoMove = (
+  change: ClusterAdmissionChange,
   instance: string,
   storageClass: string,
 ): boolean =>
-  listDataVolumeStatuses(previous?.status).some(
+  hasNoVolume(change, instance) ||
+  listDataVolumeStatuses(change.previous?.status).some(
     (one) => one.instance === instance && one.storageClass === storageClass,
   );
 
@@ -124,7 +132,8 @@ export function validateStorageClass(change: ClusterAdmissionChange): Validation
   const path = ["spec", "storage", "storageClass"];
   const got = `${before ?? "default"} -> ${after ?? "default"}`;
   if (after === undefined) return [warnStorageClassRemoved(path)];
-  if (listDeclaredVoters(next).every(({ name }) => hasVolumeOfClass(change, name, after))) return [];
+  const instances = [...listDeclaredVoters(previous), ...listDeclaredVoters(next)];
+  if (instances.every(({ name }) => needsNoMove(change, name, after))) return [];
   if (countToleratedFailures(listDeclaredVoters(next).length) > 0) return [];
   const remedy = "Set spec.instances: 3 first, or create a new cluster.";
   return [

@@ -8,6 +8,7 @@ import {
   type FieldPath,
   type ValidationProblem,
 } from "../../api/kinds/problem";
+import { resourceNames } from "../../api/kinds/names";
 import { parseQuantity } from "../../api/kinds/quantity";
 import type { SpecChange } from "../../api/plan/state";
 import { rejectReservedMountPaths } from "./mounts";
@@ -24,23 +25,30 @@ export function validateExtraStorage({ next, previous }: ClusterAdmissionChange)
       ...(RESERVED_IN_MEMBER_PODS.volumes.includes(one.name)
         ? [rejectReservedValue([...PATH, i, "name"], one.name)]
         : []),
-      ...validateVolumeChange(one, previous?.spec.storage?.extra, [...PATH, i]),
+      ...validateVolumeChange(one, previous, [...PATH, i]),
     ]),
     ...rejectReservedMountPaths(extra, PATH),
     ...rejectDuplicates(next, extra),
   ];
 }
 
-/** An extra volume cannot shrink or change class, because its contents are never copied. */
+/** A bound extra volume cannot shrink or change class, because its contents are never copied. */
 function validateVolumeChange(
   one: ExtraVolume,
-  former: readonly ExtraVolume[] = [],
+  previous: ClusterAdmissionChange["previous"],
   at: FieldPath,
 ): ValidationProblem[] {
-  const before = former.find(({ name }) => name === one.name);
-  if (before === undefined) return [];
+  const { spec, status } = previous ?? {};
+  const before = spec?.storage?.extra?.find(({ name }) => name === one.name);
+  const bound = status?.volumes?.filter(
+    ({ name, instance }) => name === resourceNames.extraVolume(instance, one.name),
+  );
+  if (before === undefined || bound?.length === 0) return [];
   const remedy = "Revert the change, or add a volume with a different name.";
-  const isSmaller = parseQuantity(one.size) < parseQuantity(before.size);
+  // An expansion that has not succeeded everywhere can be reverted.
+  const isSmaller = [before.size, ...(bound ?? []).map(({ has }) => has)].every(
+    (size) => parseQuantity(one.size) < parseQuantity(size),
+  );
   const [was, is] = [before, one].map(({ storageClass = "default" }) => storageClass);
   return [
     ...(isSmaller

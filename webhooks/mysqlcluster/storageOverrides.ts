@@ -8,7 +8,7 @@ import { resolveGroupSpec } from "../../api/plan/groups";
 import { listDataVolumeStatuses } from "../../api/plan/volumeChanges";
 import { countToleratedFailures } from "../../api/plan/quorum";
 import type { ClusterAdmissionChange } from "./rule";
-import { warnStorageClassRemoved, hasVolumeOfClass } from "./storage";
+import { warnStorageClassRemoved, hasNoVolume, needsNoMove } from "./storage";
 import { validateVolumeShrink } from "./storageShrink";
 
 export function validateStorageOverrides(change: ClusterAdmissionChange): ValidationProblem[] {
@@ -53,6 +53,7 @@ function validateInstanceChange(change: ClusterAdmissionChange, ordinal: number)
     ({ spec }) => resolveGroupSpec(applyClusterDefaults(spec), INSTANCES_GROUP, ordinal).storage,
   ) as [Storage, Storage];
   const name = resourceNames.instance(next.metadata.name, ordinal);
+  if (hasNoVolume(change, name)) return [];
   const has = listDataVolumeStatuses(previous?.status).find(({ instance }) => instance === name)?.has;
   const bytes = parseQuantity(is.size);
   const got = `${name} ${was.size} -> ${is.size}`;
@@ -61,7 +62,7 @@ function validateInstanceChange(change: ClusterAdmissionChange, ordinal: number)
   if (was.storageClass === is.storageClass) return [];
   const moves = `${name} ${was.storageClass ?? "default"} -> ${is.storageClass ?? "default"}`;
   if (is.storageClass === undefined) return [warnStorageClassRemoved(path)];
-  if (hasVolumeOfClass(change, name, is.storageClass)) return [];
+  if (needsNoMove(change, name, is.storageClass)) return [];
   if (countToleratedFailures(listDeclaredVoters(next).length) > 0) return [];
   const remedy = "Set spec.instances: 3 first, or create a new cluster.";
   return [

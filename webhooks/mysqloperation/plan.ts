@@ -1,4 +1,5 @@
 /** Describes what an accepted operation will do. */
+import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { getClusterWithMembers, type OperationAdmissionChange } from "./facts";
 import { RULES_BY_OPERATION_TYPE } from "./rulesByType";
@@ -22,7 +23,24 @@ export function describeOperationPlan({
   const [first] = facts.open ?? [];
   const queueLines =
     first === undefined ? [] : [`queue: this operation waits for MySQLOperation ${first} to finish`];
-  return [...queueLines, ...lines].map((line) => createPlanEntry(path, line));
+  return [...queueLines, ...lines, ...describeWindow(next, facts)].map((line) => createPlanEntry(path, line));
+}
+
+/** The operations that can restart an instance, switch over or replace a volume as routine maintenance. */
+const MAINTENANCE_TYPES: readonly MySQLOperation["spec"]["type"][] = [
+  "restart",
+  "switchover",
+  "rebuild",
+  "reconfigure",
+  "upgrade",
+  "rotate",
+];
+
+function describeWindow({ spec }: MySQLOperation, { cluster }: OperationAdmissionChange["facts"]): string[] {
+  if (cluster?.spec.maintenance?.restarts !== "window" || spec.at === "window") return [];
+  return MAINTENANCE_TYPES.includes(spec.type)
+    ? ["window: does not apply to this operation; set spec.at: window to wait for one"]
+    : [];
 }
 
 function describeCancellation(phase: string): string {

@@ -21,6 +21,7 @@ import {
   type VolumeSnapshot,
 } from "../jobs/snapshots";
 import type { UnsupportedSnapshotStorage } from "../../core/run/observedBackups";
+import { getProvisioner } from "../../core/cluster/volumeProvisioning";
 
 export type VolumeSnapshotState =
   | { readonly is: "ready"; readonly snapshot: ReadyVolumeSnapshot }
@@ -77,15 +78,6 @@ export const readInstanceDataClaim = (
     namespace,
     name: resourceNames.dataVolume(instance),
   });
-
-/** The annotations in which Kubernetes records a volume's provisioner. */
-const PROVISIONER_ANNOTATIONS = [
-  "volume.kubernetes.io/storage-provisioner",
-  "volume.beta.kubernetes.io/storage-provisioner",
-];
-
-const getProvisioner = ({ metadata }: Claim): string =>
-  PROVISIONER_ANNOTATIONS.map((name) => metadata.annotations?.[name]).find((one) => one !== undefined) ?? "";
 
 /** Returns the VolumeSnapshotClass for a claim, or a message that explains why there is none. */
 export async function findSnapshotClassForClaim(

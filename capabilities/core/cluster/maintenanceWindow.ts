@@ -12,3 +12,10 @@ export function describeMaintenanceWindowWait(
   const next = findNextWindow(windows, now);
   return next ? `the maintenance window at ${formatRfc3339(next.from)}` : "a maintenance window";
 }
+
+/** Returns a `waitsFor` phrase if the restarts and volume replacements of a spec change must not begin now. */
+export const describeRestartWindowWait = (
+  cluster: Pick<MySQLCluster, "spec">,
+  now: Date,
+): string | undefined =>
+  cluster.spec.maintenance?.restarts === "window" ? describeMaintenanceWindowWait(cluster, now) : undefined;

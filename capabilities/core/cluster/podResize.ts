@@ -72,12 +72,12 @@ export const getRequestedPodResources = ({ spec }: Pick<Pod, "spec">): Container
   spec?.containers?.find(({ name }) => name === CONTAINER)?.resources;
 
 /** Ignores a record that belongs to an earlier pod. */
-export function readPodResizeRecord(
-  existing: StatefulSet | undefined,
+function readPodResizeRecord(
+  holder: StatefulSet | Pod | undefined,
   uid: string | undefined,
 ): PodResizeRecord | undefined {
   try {
-    const note = JSON.parse(existing?.metadata.annotations?.[ANNOTATION.resize] ?? "{}") as PodResizeRecord;
+    const note = JSON.parse(holder?.metadata.annotations?.[ANNOTATION.resize] ?? "{}") as PodResizeRecord;
     return uid !== undefined && note.pod === uid ? note : undefined;
   } catch {
     return undefined;
@@ -88,7 +88,8 @@ export function evaluatePodResize(input: ResizeInput): PodResizeState {
   const { pod, existing, revision } = input;
   const own = pod && getPodRevision(pod);
   if (!pod || own === undefined) return {};
-  const note = readPodResizeRecord(existing, pod.metadata.uid);
+  // The pod has a copy if its StatefulSet was recreated (storage/template.ts).
+  const note = readPodResizeRecord(existing, pod.metadata.uid) ?? readPodResizeRecord(pod, pod.metadata.uid);
   return own === revision && !note ? {} : evaluateChangedPod(input, { pod, own, note });
 }
 

@@ -57,6 +57,8 @@ export interface ObservedClusterState {
   readonly volumes: readonly VolumeState[];
   /** The instances whose volumes are being replaced in order to change the StorageClass. */
   readonly exchanged: readonly string[];
+  /** The field, cause and remedy if a claim that a pod needs cannot be provisioned. */
+  readonly claimProblem: string;
   /** An in-place restore that has not been concluded. */
   readonly exchange: {
     /** The name of the MySQLRestore. */
@@ -75,6 +77,8 @@ export interface ObservedClusterState {
     readonly name: string;
     /** A switchover was just requested, and no new primary has been observed yet. */
     readonly handsOver?: boolean;
+    /** The operation needs a rolling restart. Its own `at` decides when, so no maintenance window applies. */
+    readonly awaitsRollout?: boolean;
     /** A `waitsFor` phrase for an action whose effect is not visible yet. */
     readonly settling?: string;
     /**
@@ -218,6 +222,10 @@ export interface VolumeState {
   readonly waitsFor?: string;
   /** The wait needs manual intervention. */
   readonly isStuck?: true;
+  /** The field, cause and remedy if the volume is kept because its replacement would fail. */
+  readonly problem?: string;
+  /** The replacement is waiting for a maintenance window. */
+  readonly isWindow?: true;
   /** Automatic expansion has reached its maximum size. */
   readonly isAtMax?: true;
   /** The current StorageClass, and the one that the volume is moving to. */

@@ -6,7 +6,7 @@ import type { Reconciler } from "./reconciler";
 import { resolveReconcilerOrder, sortReconcilers, type ReconcilerDependencies } from "./reconcilerOrder";
 
 const RELEASED_ORDER =
-  `catalog tls accounts config services network link restore init instances exchange members
+  `catalog tls accounts config services network link restore init instances claims exchange members
   sites pools storage certified endpoints declared filling upgradeCheck operations restores backups archive
   monitoring proxy retirement resources hours rollout preference stop`.split(/\s+/);
 

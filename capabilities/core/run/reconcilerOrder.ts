@@ -45,9 +45,10 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     reads: ["options", "poolOptions", "restoring", "prerequisitesUnknown"],
     writes: ["instances"],
   },
+  claims: { after: ["instances"], reads: ["instances", "restoring"], writes: ["instances", "claimProblem"] },
   exchange: { writes: ["exchange"] },
   members: {
-    after: ["instances", "exchange"],
+    after: ["claims", "exchange"],
     reads: ["credentials", "instances", "exchange", "site"],
     writes: ["instances"],
   },

@@ -48,6 +48,7 @@ export const instancesReconciler: Reconciler = {
   podsDependOnIt: true,
   reconcile: reconcileInstances,
   conditions: (facts) => [
+    ...reportClaimProblem(facts),
     ...buildDeletedVolumeConditions(facts),
     ...buildPodProblemConditions(facts),
     ...buildPodRejectionConditions(facts),
@@ -101,3 +102,8 @@ function buildPodRejectionConditions({ members }: ClusterStatusContext): readonl
   const message = `Kubernetes cannot create the ${pods} for ${joinInstanceNames(without)}: ${refused.message}`;
   return [stalledCondition(refused.reason, message)];
 }
+
+const reportClaimProblem = ({
+  observed: { claimProblem },
+}: ClusterStatusContext): readonly ConditionFinding[] =>
+  claimProblem === undefined ? [] : [stalledCondition("VolumeUnavailable", claimProblem)];

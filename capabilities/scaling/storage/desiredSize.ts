@@ -40,6 +40,8 @@ export interface VolumeSizePlan {
   readonly isStuck?: true;
   /** The volume will be replaced by one of this StorageClass. */
   readonly movesTo?: string;
+  /** The spec requests another class. Unlike `movesTo`, this is known before the move is recorded. */
+  readonly changesClass?: boolean;
   /** The volume will be replaced by a smaller one. */
   readonly shrinks?: true;
   /** The volume needs more space but has reached autoGrow.max. */

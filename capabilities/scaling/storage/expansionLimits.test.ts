@@ -1,6 +1,7 @@
 /** Tests the checks before a volume expansion, and the order of expansions. */
 import { expect, test } from "vitest";
-import { applyVolumeExpansionLimits, type ResourceQuota, type StorageClass } from "./expansionLimits";
+import type { ResourceQuota, StorageClass } from "../../core/cluster/volumeProvisioning";
+import { applyVolumeExpansionLimits } from "./expansionLimits";
 import type { VolumeSizePlan } from "./desiredSize";
 
 const GI = 2 ** 30;

@@ -3,20 +3,8 @@
  * not started and a cluster-wide one does not stop halfway. Pure.
  */
 import { canonicaliseQuantity, formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
-import type { KubeObject } from "../../../lib/kube/objects";
+import { isScopedQuota, type ResourceQuota, type StorageClass } from "../../core/cluster/volumeProvisioning";
 import type { VolumeSizePlan } from "./desiredSize";
-
-export interface StorageClass extends KubeObject {
-  readonly allowVolumeExpansion?: boolean;
-}
-
-export interface ResourceQuota extends KubeObject {
-  readonly spec?: { readonly scopes?: readonly string[]; readonly scopeSelector?: object };
-  readonly status?: {
-    readonly hard?: Readonly<Record<string, string>>;
-    readonly used?: Readonly<Record<string, string>>;
-  };
-}
 
 /** A list that could not be read is empty and blocks nothing. The API server enforces the limits anyway. */
 export interface VolumeExpansionLimits {
@@ -31,7 +19,7 @@ export function applyVolumeExpansionLimits(
 ): readonly VolumeSizePlan[] {
   const possible = plans.map((plan) => (plan.isDue ? checkStorageClass(plan, classes) : plan));
   const due = possible.filter(({ isDue }) => isDue);
-  const left = quotas.flatMap(listAllowances);
+  const left = quotas.filter((quota) => !isScopedQuota(quota)).flatMap(listAllowances);
   const urgent = due
     .filter(({ isUrgent }) => isUrgent)
     .sort((a, b) => getFreeFraction(a) - getFreeFraction(b));
@@ -71,9 +59,7 @@ interface QuotaAllowance {
 const TOTAL_QUOTA_KEY = "requests.storage";
 const CLASS_QUOTA_SUFFIX = `.storageclass.storage.k8s.io/${TOTAL_QUOTA_KEY}`;
 
-/** Ignores scoped quotas, because only the API server knows which objects they cover. */
-function listAllowances({ metadata, spec, status }: ResourceQuota): QuotaAllowance[] {
-  if (spec?.scopeSelector !== undefined || (spec?.scopes ?? []).length > 0) return [];
+function listAllowances({ metadata, status }: ResourceQuota): QuotaAllowance[] {
   return Object.entries(status?.hard ?? {}).flatMap(([name, hard]) => {
     if (name !== TOTAL_QUOTA_KEY && !name.endsWith(CLASS_QUOTA_SUFFIX)) return [];
     const leftBytes = parseQuantity(hard) - parseQuantity(status?.used?.[name] ?? "0");

@@ -4,6 +4,7 @@
  * members are healthy. Kubernetes keeps the claim while it is in use. The rolling restart then replaces the
  * pod with its usual precautions for deleted volumes, the primary last and after a switchover.
  */
+import { WITNESS_GROUP } from "../../../api/kinds/members";
 import { resourceNames } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { sortInRestartOrder } from "../../../api/plan/rollout";
@@ -11,13 +12,22 @@ import { resolveClusterForMember, type DefaultedCluster } from "../../core/clust
 import { isClaimTemplateOutdated } from "../../core/cluster/dataClaim";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterMembers } from "../../core/cluster/members/members";
+import { describeRestartWindowWait } from "../../core/cluster/maintenanceWindow";
+import {
+  buildDataVolumeRequest,
+  findVolumeReplacementProblem,
+  readStorageEnvironment,
+} from "../../core/cluster/volumeProvisioning";
 import type { ReconcileContext } from "../../core/run/context";
 import { describeDisruptionWait } from "../../core/run/disruption";
 import type { ObservedClusterState, VolumeState } from "../../core/run/observed";
+import { checkReplacement, type PreflightHold } from "../../core/run/preflight/check";
 import { planRollingRestart } from "../../core/run/restarts";
+import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import type { KubeObject, StatefulSet } from "../../../lib/kube/objects";
 import { needsVolumeReplacement } from "./status";
 import type { ObservedVolume } from "./volume";
+import type { VolumeSizePlan } from "./desiredSize";
 
 /**
  * Returns the StorageClass that a volume must move to, if any. Only a spec change (template.ts) triggers a
@@ -71,6 +81,38 @@ export function findVolumeMoveBlocker(
   return mayGo ? busy : `enough healthy voters to keep quorum without ${instance.name}`;
 }
 
+/**
+ * Marks the volumes whose replacement could not be provisioned. Call this before the templates are updated, so
+ * that an instance that loses its volume meanwhile still gets one of the previous class.
+ */
+export async function holdImpossibleReplacements(
+  { kube, cluster }: ReconcileContext,
+  volumes: readonly VolumeState[],
+  plans: readonly VolumeSizePlan[],
+): Promise<readonly VolumeState[]> {
+  const due = plans.filter(
+    ({ volume, changesClass, shrinks }) => volume.group !== WITNESS_GROUP && (changesClass || shrinks),
+  );
+  if (due.length === 0) return volumes;
+  const environment = await readStorageEnvironment(kube, cluster);
+  return volumes.map((state) => {
+    const plan = due.find(({ volume }) => volume.name === state.name);
+    if (!plan) return state;
+    const member = { name: state.instance, group: plan.volume.group };
+    const problem = findVolumeReplacementProblem(cluster, member, environment);
+    if (problem === undefined) return state;
+    const waitsFor = "a replacement that can be provisioned (see the Stalled condition)";
+    const { storageClass } = resolveClusterForMember(cluster, member).spec.storage;
+    return {
+      ...state,
+      ...(plan.changesClass && { movesTo: storageClass }),
+      isStuck: true,
+      waitsFor,
+      problem,
+    };
+  });
+}
+
 /** Deletes at most one claim. Returns the volume states with what each is waiting for. */
 export async function replaceNextVolume(
   context: ReconcileContext,
@@ -81,14 +123,18 @@ export async function replaceNextVolume(
   const order = sortInRestartOrder(members.all, members.leader?.name).filter(({ name }) => moving.has(name));
   const [first] = order;
   if (first === undefined) return volumes;
+  const window = describeRestartWindowWait(context.cluster, context.now);
+  if (window !== undefined)
+    return volumes.map((one) => (isMoving(one) ? { ...one, waitsFor: window, isWindow: true } : one));
   const busy = describeDisruptionWait(disruption);
   const { exchange } = observed;
   const situation = { members, ...(exchange && { exchange }), ...(busy !== undefined && { busy }) };
   const next = moving.get(first.name);
-  const waitsFor = findVolumeMoveBlocker(first, situation) ?? (await deleteClaim(context, first, next));
+  const blocker = findVolumeMoveBlocker(first, situation);
+  const wait = blocker === undefined ? await deleteClaim(context, first, next) : { waitsFor: blocker };
   const turn = `the volume of ${first.name} to be replaced first`;
   return volumes.map((one) =>
-    isMoving(one) ? { ...one, waitsFor: one.instance === first.name ? waitsFor : turn } : one,
+    isMoving(one) ? { ...one, ...(one.instance === first.name ? wait : { waitsFor: turn }) } : one,
   );
 }
 
@@ -104,14 +150,19 @@ function isTemplateTooLarge({ spec }: StatefulSet, next: VolumeState | undefined
 /** Returns what the move waits for next. */
 async function deleteClaim(
   context: ReconcileContext,
-  { name, group }: ObservedInstance,
+  instance: ObservedInstance,
   next: VolumeState | undefined,
-): Promise<string> {
+): Promise<PreflightHold> {
+  const { name, group } = instance;
   const { kube, namespace, cluster } = context;
   const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
   const own = resolveClusterForMember(cluster, { name, group });
   if (set === undefined || isClaimTemplateOutdated(set, own) || isTemplateTooLarge(set, next))
-    return `StatefulSet ${name} to be recreated`;
+    return { waitsFor: `StatefulSet ${name} to be recreated` };
+  const hold =
+    (await dryRunClaim(context, instance, set)) ??
+    (await checkReplacement(context, instance, { replacesVolume: true }));
+  if (hold) return hold;
   const ref = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
@@ -120,5 +171,32 @@ async function deleteClaim(
   };
   const claim = await kube.get<KubeObject>(ref);
   if (claim) await kube.delete(ref, claim.metadata.uid);
-  return `pod ${resourceNames.pod(name)} to be recreated`;
+  return { waitsFor: `pod ${resourceNames.pod(name)} to be recreated` };
+}
+
+/** Finds a LimitRange or admission policy that would reject the new claim. */
+async function dryRunClaim(
+  { kube, namespace, cluster }: ReconcileContext,
+  instance: ObservedInstance,
+  set: StatefulSet,
+): Promise<PreflightHold | undefined> {
+  if (cluster.spec.update.preflight === "none") return undefined;
+  const { field, claimName } = buildDataVolumeRequest(cluster, instance);
+  const { metadata, spec } = set.spec?.volumeClaimTemplates?.[0] ?? {};
+  const labels = { ...metadata?.labels, ...set.spec?.selector.matchLabels };
+  try {
+    await kube.dryRunCreate({
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: `${claimName}-next`, namespace, labels },
+      spec,
+    });
+    return undefined;
+  } catch (error) {
+    const rejection = findPersistentApiRejection([error]);
+    if (!rejection) throw error;
+    // The API server counts the old claim too, so quotas are left to holdImpossibleReplacements.
+    if (rejection.reason === "QuotaExceeded") return undefined;
+    return { waitsFor: "the API server to accept the new claim", problem: `${field}: ${rejection.message}` };
+  }
 }

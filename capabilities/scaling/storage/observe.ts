@@ -83,7 +83,11 @@ export async function observeVolumes(context: ReconcileContext): Promise<VolumeO
       const plan = planVolumeSize(volume, rule, isCopying ? dataBytes : 0);
       const shrink =
         kind === "witness" ? undefined : planVolumeShrink(volume, { ...rule, isAllowed, dataBytes });
-      return { wishes: [addReplacement(plan, movesTo, shrink)], exchanged: [] };
+
+      return {
+        wishes: [addReplacement({ ...plan, changesClass: willBeReplaced }, movesTo, shrink)],
+        exchanged: [],
+      };
     },
   );
   const all = await Promise.all(observations);

@@ -8,18 +8,14 @@ import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity
 import { hasWaiver as isWaived } from "../../../api/kinds/waivers";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
+import type { ResourceQuota, StorageClass } from "../../core/cluster/volumeProvisioning";
 import type { ReconcileContext } from "../../core/run/context";
 import type { ObservedClusterState, VolumeState } from "../../core/run/observed";
 import { PartialReconcileError } from "../../core/run/runReconcilers";
 import { PVC_TYPE, observeVolumes } from "./observe";
-import { replaceNextVolume } from "./move";
+import { holdImpossibleReplacements, replaceNextVolume } from "./move";
 import { triggerFileSystemResizes } from "./fileSystemResize";
-import {
-  applyVolumeExpansionLimits,
-  type ResourceQuota,
-  type StorageClass,
-  type VolumeExpansionLimits,
-} from "./expansionLimits";
+import { applyVolumeExpansionLimits, type VolumeExpansionLimits } from "./expansionLimits";
 import { updateVolumeClaimTemplates } from "./template";
 import { getSpecSizeToRecord } from "./shrink";
 import { isVolumeOnSharedDisk, type VolumeClaim, type ObservedVolume } from "./volume";
@@ -55,8 +51,9 @@ export async function reconcileStorage(context: ReconcileContext): Promise<Parti
     context,
     plans.map(({ volume }) => volume),
   );
-  await updateVolumeClaimTemplates(context, found.volumes);
-  return { ...found, volumes: await replaceNextVolume(context, found.volumes) };
+  const checked = await holdImpossibleReplacements(context, found.volumes, plans);
+  await updateVolumeClaimTemplates(context, checked);
+  return { ...found, volumes: await replaceNextVolume(context, checked) };
 }
 
 /** Records the spec's size on each claim. A volume shrinks only if the spec previously requested more. */

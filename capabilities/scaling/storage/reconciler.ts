@@ -1,7 +1,12 @@
 /** Manages volume sizes. No other reconciler changes the size that a claim requests. */
 import type { Reconciler } from "../../core/run/reconciler";
 import { evaluateConditionUnlessStopped } from "../../core/run/status/facts";
-import { buildVolumeChangeConditions, buildStorageEvents, buildVolumeStatuses } from "./status";
+import {
+  buildVolumeChangeConditions,
+  buildHeldReplacementConditions,
+  buildStorageEvents,
+  buildVolumeStatuses,
+} from "./status";
 import { buildStorageHealthyCondition } from "./healthy";
 import { reconcileStorage } from "./reconcile";
 
@@ -45,6 +50,7 @@ export const storageReconciler: Reconciler = {
   conditions: (facts) => [
     evaluateConditionUnlessStopped("StorageHealthy", facts, () => buildStorageHealthyCondition(facts)),
     ...buildVolumeChangeConditions(facts),
+    ...buildHeldReplacementConditions(facts),
   ],
   status: (facts) => {
     const volumes = buildVolumeStatuses(facts);
@@ -53,7 +59,8 @@ export const storageReconciler: Reconciler = {
   events: buildStorageEvents,
   // While the cluster is otherwise not being reconciled, nothing else polls its disk usage.
   comeAgainMs: (_, { volumes = [], growsWhileHeld = false }) =>
-    growsWhileHeld || volumes.some(({ waitsFor, isStuck }) => waitsFor !== undefined && !isStuck)
+    growsWhileHeld ||
+    volumes.some(({ waitsFor, isStuck, isWindow }) => waitsFor !== undefined && !isStuck && !isWindow)
       ? POLL_INTERVAL_MS
       : undefined,
 };

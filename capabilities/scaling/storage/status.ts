@@ -6,6 +6,7 @@ import type { ClusterStatusChange } from "../../core/run/reconciler";
 import type { VolumeState } from "../../core/run/observed";
 import {
   findClusterCondition,
+  stalledCondition,
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
@@ -80,11 +81,20 @@ export function buildVolumeChangeConditions({
 }: ClusterStatusContext): readonly ConditionFinding[] {
   const { volumes = [], exchanged = [] } = observed;
   const open = volumes.filter(({ waitsFor }) => waitsFor !== undefined);
-  if (!initialised || open.length + exchanged.length === 0) return [];
+  if (!initialised || (exchanged.length === 0 && open.every(({ isWindow }) => isWindow))) return [];
   const all = volumes.length + exchanged.length;
   const head = `Volumes up to date: ${volumes.length - open.length} of ${all}.`;
   const message = [head, ...open.map(describePendingVolumeChange)].join(" ").slice(0, 4_000);
   return [{ ...trueCondition("Reconciling", message), reason: "Growing" }];
+}
+
+/** Builds the Stalled condition while a volume is kept because its replacement would fail. */
+export function buildHeldReplacementConditions({
+  observed: { volumes = [] },
+}: ClusterStatusContext): readonly ConditionFinding[] {
+  return volumes.flatMap(({ problem }) =>
+    problem === undefined ? [] : [stalledCondition("VolumeUnavailable", problem)],
+  );
 }
 
 export function buildStorageEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {

@@ -14,6 +14,7 @@ import type { ReconcileContext } from "../../core/run/context";
 import type { VolumeState } from "../../core/run/observed";
 import { getChangedStorageClass, getTemplateStorageClass } from "./move";
 import { toObjectRef, type KubeObject, type StatefulSet } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
 
 /** Recreates at most one StatefulSet per reconcile. Call this after observing the volumes. */
 export async function updateVolumeClaimTemplates(
@@ -60,16 +61,39 @@ async function renewTemplate(
   const movesTo = getChangedStorageClass(set, group);
   // The move is recorded first, because the new template does not show that the volume must be replaced.
   if (movesTo !== undefined) await markClaim(movesTo);
+  await copyResizeRecordToPod(kube, set);
   await kube.release(toObjectRef(set), set.metadata.uid);
   if (isCancelled) await markClaim(null);
   return true;
+}
+
+/** Without its record, a pod that was resized in place would look outdated and be restarted. */
+async function copyResizeRecordToPod(kube: KubeClient, { metadata }: StatefulSet): Promise<void> {
+  const record = metadata.annotations?.[ANNOTATION.resize];
+  if (record === undefined) return;
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace: metadata.namespace,
+    name: resourceNames.pod(metadata.name),
+  };
+  await kube.patch(pod, { metadata: { annotations: { [ANNOTATION.resize]: record } } });
 }
 
 const isMarkedForMove = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[ANNOTATION.movesTo] !== undefined;
 
 /** Recreating the StatefulSet of a busy instance would lose pending requests for it or its pod. */
-const isIdle = ({ wanted, kind, pod, target, fillsFrom, volumeDeleted, member }: ObservedInstance): boolean =>
+const isIdle = ({
+  wanted,
+  kind,
+  pod,
+  target,
+  fillsFrom,
+  volumeDeleted,
+  member,
+  sizing,
+}: ObservedInstance): boolean =>
   wanted &&
   kind !== "witness" &&
   pod?.terminating === false &&
@@ -77,4 +101,5 @@ const isIdle = ({ wanted, kind, pod, target, fillsFrom, volumeDeleted, member }:
   target?.settled === true &&
   target.restart === undefined &&
   fillsFrom === undefined &&
+  sizing === undefined &&
   volumeDeleted === undefined;

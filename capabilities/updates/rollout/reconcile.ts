@@ -6,7 +6,10 @@ import { describeScalingWait } from "../../core/run/status/scaling";
 import { decideRolloutStep, type RolloutStep } from "./decide";
 import { planRollingRestart } from "../../core/run/restarts";
 import { decideAgentUpdateStep, type AgentUpdateStep } from "./agentUpdate";
-import { describeMaintenanceWindowWait } from "../../core/cluster/maintenanceWindow";
+import {
+  describeMaintenanceWindowWait,
+  describeRestartWindowWait,
+} from "../../core/cluster/maintenanceWindow";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { getAgentAddress } from "../../../lib/agentClient/client";
 import type { ObservedClusterState, RolloutProgress } from "../../core/run/observed";
@@ -47,12 +50,11 @@ const toWaitResult = ({
   ...rest
 }: Extract<RolloutStep | AgentUpdateStep, { readonly do: "wait" }>): StepResult => rest;
 
-function readPacing({ cluster, now }: ReconcileContext): RolloutPacing {
+function readPacing({ cluster, now, observed }: ReconcileContext): RolloutPacing {
   const { canary, settle, primary } = cluster.spec.update;
   const since = getRolloutStart(cluster);
   const own = { canary, primary, settleMs: parseDurationMs(settle), now: now.getTime() };
-  const window =
-    cluster.spec.maintenance?.restarts === "window" ? describeMaintenanceWindowWait(cluster, now) : undefined;
+  const window = observed.operation?.awaitsRollout ? undefined : describeRestartWindowWait(cluster, now);
   return { ...own, ...(since !== undefined && { since }), ...(window !== undefined && { window }) };
 }
 

@@ -61,6 +61,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Refused: "correct the field named in the message",
   NameTaken: "remove the conflicting object, or use another cluster name",
   UpgradeBlocked: "fix the reported problems, or revert spec.version",
+  VolumeUnavailable: "correct or revert the storage settings (docs/storage.md)",
   ForeignVolumes: "check which cluster the volumes belong to (docs/deletion.md)",
   DataLost: "restore a backup into a new cluster",
   QuotaExceeded: "ask your Kubernetes administrator to raise the quota",

@@ -1,0 +1,232 @@
+/**
+ * Looks after the claims that an instance's next pod needs. A running pod is not restarted while one of them
+ * cannot be provisioned, and a claim that never bound is recreated once the spec is corrected (ADR 0051).
+ */
+import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import { toObjectRef, type StatefulSet } from "../../../lib/kube/objects";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import {
+  buildDataVolumeRequest,
+  describeMissingClass,
+  findStorageClass,
+  findVolumeReplacementProblem,
+  getCreationMs,
+  hasRequestedSize,
+  isClaimSuperseded,
+  isClassMissing,
+  isUnboundClaim,
+  listExtraVolumeRequests,
+  readStorageEnvironment,
+  type StorageEnvironment,
+  type VolumeRequest,
+} from "../../core/cluster/volumeProvisioning";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import type { Reconciler } from "../../core/run/reconciler";
+import { PartialReconcileError } from "../../core/run/runReconcilers";
+import { PVC_TYPE } from "./observe";
+import type { VolumeClaim } from "./volume";
+
+/** A claim that is still unbound after this time needs attention. */
+const PROVISIONING_TIMEOUT_MS = 300_000;
+
+/** The instances reconciler reports `claimProblem`, ahead of the scheduling failure that it causes. */
+export const claimsReconciler: Reconciler = {
+  name: "claims",
+  only: "running",
+  reconcile: reconcileClaims,
+};
+
+interface ClaimContext extends ReconcileContext {
+  readonly environment: StorageEnvironment;
+}
+
+interface ClaimWait {
+  readonly waitsFor: string;
+  /** The field, cause and remedy, if the wait needs user action. */
+  readonly problem?: string | undefined;
+}
+
+const isUnstarted = ({ pod }: ObservedInstance): boolean => pod === undefined || pod.phase === "Pending";
+
+/** Makes no request unless an instance is about to get a pod with a new claim. */
+async function reconcileClaims(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const {
+    cluster,
+    kube,
+    observed: { instances = [], restoring },
+  } = context;
+  if (usesEphemeralStorage(cluster.spec) || restoring) return {};
+  const candidates = instances.filter((instance) => mayNeedNewClaim(context, instance));
+  if (candidates.length === 0) return {};
+  const waits = new Map<ObservedInstance, ClaimWait | undefined>(
+    candidates.map((instance) => [instance, { waitsFor: `the volumes of ${instance.name} to be checked` }]),
+  );
+  try {
+    const environment = await readStorageEnvironment(kube, cluster);
+    for (const instance of candidates)
+      waits.set(instance, await checkInstance({ ...context, environment }, instance));
+  } catch (error) {
+    throw new PartialReconcileError(blockRestarts(instances, waits), error);
+  }
+  return blockRestarts(instances, waits);
+}
+
+function mayNeedNewClaim({ cluster }: ReconcileContext, instance: ObservedInstance): boolean {
+  const { target, pod, replicas, volumeDeleted } = instance;
+  if (!target || replicas === 0) return false;
+  if (isUnstarted(instance)) return true;
+  if (cluster.spec.update.preflight === "none") return false;
+  const mayMountMore = pod?.revision !== target.revision && (cluster.spec.storage.extra ?? []).length > 0;
+  return volumeDeleted === true || mayMountMore;
+}
+
+function blockRestarts(
+  instances: readonly ObservedInstance[],
+  waits: ReadonlyMap<ObservedInstance, ClaimWait | undefined>,
+): Partial<ObservedClusterState> {
+  const claimProblem = [...waits.values()].find((wait) => wait?.problem !== undefined)?.problem;
+  return {
+    ...(claimProblem !== undefined && { claimProblem }),
+    instances: instances.map((instance) => {
+      const wait = waits.get(instance);
+      if (!wait || !instance.target || isUnstarted(instance)) return instance;
+      return { ...instance, target: { blockedBy: wait.waitsFor, ...instance.target } };
+    }),
+  };
+}
+
+async function checkInstance(
+  context: ClaimContext,
+  instance: ObservedInstance,
+): Promise<ClaimWait | undefined> {
+  const extra = instance.kind === "witness" ? [] : listExtraVolumeRequests(context.cluster, instance.name);
+  const waits = await Promise.all([
+    checkDataClaim(context, instance),
+    ...extra.map((request) => checkExtraClaim(context, instance, request)),
+  ]);
+  return waits.find((wait) => wait?.problem !== undefined) ?? waits.find((wait) => wait !== undefined);
+}
+
+const findClaim = ({ environment }: ClaimContext, { claimName }: VolumeRequest): VolumeClaim | undefined =>
+  environment.claims.find(({ metadata }) => metadata.name === claimName);
+
+const waitForVolume = ({ claimName }: VolumeRequest, problem?: string): ClaimWait => ({
+  waitsFor: `a volume for ${claimName}`,
+  problem,
+});
+
+/** A claim with a data source or selector was prepared by a user or a restore, and is left alone. */
+const isReplaceable = (context: ClaimContext, claim: VolumeClaim, request: VolumeRequest): boolean =>
+  !claim.spec?.dataSource &&
+  !claim.spec?.dataSourceRef &&
+  !claim.spec?.selector &&
+  isClaimSuperseded(claim, request, context);
+
+async function checkExtraClaim(
+  context: ClaimContext,
+  instance: ObservedInstance,
+  request: VolumeRequest,
+): Promise<ClaimWait | undefined> {
+  const claim = findClaim(context, request);
+  if (!claim || !isUnboundClaim(claim)) return undefined;
+  if (isReplaceable(context, claim, request)) {
+    // The instances reconciler creates the replacement.
+    await context.kube.delete(toObjectRef(claim), claim.metadata.uid);
+    return waitForVolume(request);
+  }
+  if (!isUnstarted(instance) && waitsOnlyForPod(context, claim, request)) return undefined;
+  return waitForVolume(request, describeUnboundClaim(context, claim, request));
+}
+
+/** With WaitForFirstConsumer, or a class that cannot be read, the claim may not bind until a pod uses it. */
+function waitsOnlyForPod(
+  { environment }: ClaimContext,
+  { spec }: VolumeClaim,
+  request: VolumeRequest,
+): boolean {
+  if (environment.classes.length === 0) return true;
+  const storageClass = findStorageClass(request.storageClass, environment);
+  return (
+    storageClass?.volumeBindingMode === "WaitForFirstConsumer" &&
+    storageClass.metadata.name === spec?.storageClassName &&
+    hasRequestedSize(spec, request)
+  );
+}
+
+function describeUnboundClaim(
+  context: ClaimContext,
+  claim: VolumeClaim,
+  request: VolumeRequest,
+): string | undefined {
+  const { environment, now, namespace } = context;
+  const missing = describeMissingClass(request, environment);
+  if (missing !== undefined) return missing;
+  // Until the scheduler has chosen a node, the obstacle is the pod and not its storage.
+  const hasNode = claim.metadata.annotations?.["volume.kubernetes.io/selected-node"] !== undefined;
+  if (!hasNode && waitsOnlyForPod(context, claim, request)) return undefined;
+  const { field, claimName } = request;
+  return now.getTime() - getCreationMs(claim) >= PROVISIONING_TIMEOUT_MS
+    ? `${field}: no volume has been provisioned for ${claimName}. Correct the class or size, or revert the change. For the cause, run: kubectl describe pvc ${claimName} -n ${namespace}`
+    : undefined;
+}
+
+async function checkDataClaim(
+  context: ClaimContext,
+  instance: ObservedInstance,
+): Promise<ClaimWait | undefined> {
+  const { cluster, environment, kube, namespace } = context;
+  const request = buildDataVolumeRequest(cluster, instance);
+  if (!isUnstarted(instance)) {
+    const problem = instance.volumeDeleted && findVolumeReplacementProblem(cluster, instance, environment);
+    return problem === undefined ? undefined : waitForVolume(request, problem);
+  }
+  // A restored claim may lack the label.
+  const claim =
+    findClaim(context, request) ??
+    (await kube.get<VolumeClaim>({ ...PVC_TYPE, namespace, name: request.claimName }));
+  if (claim && !isUnboundClaim(claim)) return undefined;
+  await repairDataClaim(context, instance, request);
+  return claim && waitForVolume(request, describeUnboundClaim(context, claim, request));
+}
+
+/** The template is corrected first, because Kubernetes recreates a deleted claim from it. */
+async function repairDataClaim(
+  context: ClaimContext,
+  { name, pod, target }: ObservedInstance,
+  request: VolumeRequest,
+): Promise<void> {
+  const { kube, namespace, disruption } = context;
+  if (disruption.taken !== undefined || target?.settled !== true) return;
+  const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
+  if (!set || set.metadata.deletionTimestamp !== undefined) return;
+  const claim = findClaim(context, request);
+  if (isTemplateSuperseded(context, set, request)) {
+    // If the claim binds after all, it is moved to the requested class like any other volume.
+    const annotations = { [ANNOTATION.movesTo]: request.storageClass ?? null };
+    if (claim) await kube.patch(toObjectRef(claim), { metadata: { annotations } });
+    return kube.release(toObjectRef(set), set.metadata.uid);
+  }
+  if (!claim || !isReplaceable(context, claim, request)) return;
+  await kube.delete(toObjectRef(claim), claim.metadata.uid);
+  if (pod)
+    await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) }, pod.uid);
+}
+
+/** A template that works is kept while the spec names a missing class. */
+function isTemplateSuperseded(
+  { environment }: ClaimContext,
+  { spec }: StatefulSet,
+  request: VolumeRequest,
+): boolean {
+  const template = spec?.volumeClaimTemplates?.[0]?.spec;
+  if (!template) return false;
+  if (
+    isClassMissing(request.storageClass, environment) &&
+    !isClassMissing(template.storageClassName, environment)
+  )
+    return false;
+  return template.storageClassName !== request.storageClass || !hasRequestedSize(template, request);
+}
