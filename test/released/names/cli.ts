@@ -7,12 +7,12 @@ import type { CliCommand } from "../../../cli/plugin/framework/command";
 
 /** Lists every subcommand, flag, short flag and enumerated value of the checkout in `root`. */
 export async function listCommandLines(root: string): Promise<string[]> {
-  const { PLUGIN_PROGRAM } = await import(join(root, "cli/plugin/framework/program.ts"));
+  const { KUBECTL_PLUGIN_PROGRAM } = await import(join(root, "cli/plugin/framework/program.ts"));
   const { PLUGIN_COMMANDS } = await import(join(root, "cli/plugin/commands.ts"));
   const { INSTALLER_PROGRAM, buildInstallerCommands } = await import(join(root, "cli/porpoise/commands.ts"));
   const product = { version: "", manifestsFor: () => [] };
   return [
-    ...listProgram(PLUGIN_PROGRAM, PLUGIN_COMMANDS),
+    ...listProgram(KUBECTL_PLUGIN_PROGRAM, PLUGIN_COMMANDS),
     ...listProgram(INSTALLER_PROGRAM, buildInstallerCommands(product)),
   ];
 }
