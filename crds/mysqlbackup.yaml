@@ -215,6 +215,7 @@ spec:
                 size: { type: string, maxLength: 20, description: "Size in the store, such as 8.2Gi." }
                 dataSize: { type: string, maxLength: 20, description: "Uncompressed size of the data." }
                 snapshot: { type: string, maxLength: 253, description: "Name of the VolumeSnapshot that holds the data, in the cluster's namespace." }
+                sourceVolumeDeleted: { type: boolean, description: "True if the volume that the snapshot was taken from has been deleted. Some storage drivers cannot restore such a snapshot." }
                 noSnapshot: { type: string, maxLength: 1024, description: "Reason why a backup with method snapshot fell back to clone." }
                 source: { type: string, maxLength: 64, description: "Instance that was backed up, such as shop-2." }
                 failures: { type: integer, format: int32, description: "Number of failed attempts." }

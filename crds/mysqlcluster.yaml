@@ -2341,6 +2341,13 @@ spec:
                         default: 1,
                         description: "Number of 8 MiB parts uploaded to S3 or Azure concurrently, each on its own connection.",
                       }
+                    snapshotClass:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      description: >-
+                        VolumeSnapshotClass for backups with method snapshot. Defaults to the default class of the
+                        volume's CSI driver, or else to its first class by name.
                     scratch:
                       type: object
                       description: Temporary volume that exists while a backup runs.

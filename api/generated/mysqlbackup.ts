@@ -81,6 +81,8 @@ export interface MySQLBackupStatus {
   readonly dataSize?: string;
   /** Name of the VolumeSnapshot that holds the data, in the cluster's namespace. */
   readonly snapshot?: string;
+  /** True if the volume that the snapshot was taken from has been deleted. Some storage drivers cannot restore such a snapshot. */
+  readonly sourceVolumeDeleted?: boolean;
   /** Reason why a backup with method snapshot fell back to clone. */
   readonly noSnapshot?: string;
   /** Instance that was backed up, such as shop-2. */

@@ -1535,6 +1535,8 @@ export interface MySQLClusterSpecBackup {
   readonly rateLimit?: string;
   /** Number of 8 MiB parts uploaded to S3 or Azure concurrently, each on its own connection. Default: 1. */
   readonly parallel?: number;
+  /** VolumeSnapshotClass for backups with method snapshot. Defaults to the default class of the volume's CSI driver, or else to its first class by name. */
+  readonly snapshotClass?: string;
   /** Temporary volume that exists while a backup runs. */
   readonly scratch?: MySQLClusterSpecBackupScratch;
   /** Settings of the backup Jobs. */

@@ -52,6 +52,7 @@ export const EVENT_TYPE_BY_REASON = {
   Failed: "Warning",
   Expired: "Normal",
   Missed: "Warning",
+  SourceVolumeDeleted: "Warning",
   Accepted: "Normal",
   Reverted: "Normal",
 } as const satisfies Record<string, "Normal" | "Warning">;

@@ -150,6 +150,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "backup.encryption": ["capabilities/backup/jobs/jobs.ts", "encryption"],
   "backup.parallel": ["capabilities/backup/backups/start.ts", "parallel"],
   "backup.rateLimit": ["capabilities/backup/backups/start.ts", "rateLimit"],
+  "backup.snapshotClass": ["capabilities/backup/backups/start.ts", "snapshotClass"],
   "backup.scratch.size": ["capabilities/backup/jobs/scratch.ts", "scratch?.size"],
   "backup.scratch.storageClass": ["capabilities/backup/jobs/scratch.ts", "scratch?.storageClass"],
   "backup.compression": ["capabilities/backup/backups/start.ts", "compression"],

@@ -64,7 +64,7 @@ export const BACKUP_PERMISSIONS: readonly RbacPermission[] = [
 /** Drops the large fields, such as the GTID set and all conditions except a failure. */
 function trimBackup(object: MySQLBackup): MySQLBackup {
   const { apiVersion, kind, metadata, spec, status } = withoutThirdPartyMetadata(object) as MySQLBackup;
-  const { phase, path, snapshot, startTime, endTime, conditions } = status ?? {};
+  const { phase, path, snapshot, sourceVolumeDeleted, startTime, endTime, conditions } = status ?? {};
   const failure = (conditions ?? []).filter(({ type, status: is }) => type === "Failed" && is === "True");
   const { cluster, clusterNamespace, expires, deletionPolicy, databases } = spec;
   const named = { cluster, ...(clusterNamespace !== undefined && { clusterNamespace }) };
@@ -82,6 +82,7 @@ function trimBackup(object: MySQLBackup): MySQLBackup {
       ...(phase && { phase }),
       ...(path !== undefined && { path }),
       ...(snapshot !== undefined && { snapshot }),
+      ...(sourceVolumeDeleted && { sourceVolumeDeleted }),
       ...(startTime !== undefined && { startTime }),
       ...(endTime !== undefined && { endTime }),
       conditions: failure,

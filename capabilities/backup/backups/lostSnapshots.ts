@@ -1,14 +1,17 @@
 /**
  * Detects VolumeSnapshots that were deleted outside Porpoise. The backup is then marked as failed, and its
- * manifest is deleted so that the archive no longer relies on it.
+ * manifest is deleted so that the archive no longer relies on it. Also warns if the source volume of a snapshot
+ * is gone, because some drivers then lose the data although the VolumeSnapshot remains.
  */
 import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { resourceNames } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
 import type { ControllerSettings } from "../../core/cluster/settings";
+import { getCreationMs } from "../../core/cluster/volumeProvisioning";
 import type { ObjectControllerDependencies } from "../../core/records/objectController";
 import { buildStoreOnlyJob } from "../jobs/jobs";
 import { ensureJob } from "../jobs/launch";
@@ -59,8 +62,33 @@ export class LostSnapshotDetector {
         metadataOnly: true,
       })
       .catch(() => undefined);
-    if (snapshots)
-      for (const one of findBackupsWithMissingSnapshot(taken, snapshots)) await this.markAsFailed(one);
+    if (!snapshots) return;
+    for (const one of findBackupsWithMissingSnapshot(taken, snapshots)) await this.markAsFailed(one);
+    const byKey = new Map(snapshots.map((one) => [`${one.metadata.namespace}/${one.metadata.name}`, one]));
+    for (const backup of taken.filter(({ status }) => status?.sourceVolumeDeleted !== true)) {
+      const snapshot = byKey.get(`${getClusterNamespace(backup)}/${backup.status?.snapshot}`);
+      if (snapshot) await this.checkSourceVolume(backup, snapshot);
+    }
+  }
+
+  /** A claim that is newer than the snapshot has replaced its source. */
+  private async checkSourceVolume(backup: Backup, snapshot: KubeObject): Promise<void> {
+    const { kube, now } = this.ports;
+    const { namespace, labels } = snapshot.metadata;
+    const instance = labels?.[LABEL.member];
+    if (instance === undefined) return;
+    const name = resourceNames.dataVolume(instance);
+    const claim = await kube.get<KubeObject>({
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      namespace,
+      name,
+    });
+    const isGone = claim === undefined || getCreationMs(claim) > getCreationMs(snapshot);
+    if (!isGone) return;
+    this.book.update((await kube.patchStatus(toObjectRef(backup), { sourceVolumeDeleted: true })) as Backup);
+    const message = `The source volume ${name} of VolumeSnapshot ${snapshot.metadata.name} was deleted. Some storage drivers cannot restore such a snapshot. Test a restore, or take a new backup.`;
+    await recordKubeEvents(this.ports, backup, [{ reason: "SourceVolumeDeleted", message }], now());
   }
 
   private async markAsFailed({ metadata, apiVersion, kind }: Backup): Promise<void> {

@@ -83,8 +83,9 @@ export const readInstanceDataClaim = (
 export async function findSnapshotClassForClaim(
   kube: Pick<KubeClient, "list">,
   claim: Claim,
+  requested: string | undefined,
 ): Promise<{ readonly name: string } | { readonly refusal: string }> {
-  const found = await findSnapshotClass(kube, getProvisioner(claim));
+  const found = await findSnapshotClass(kube, getProvisioner(claim), requested);
   if (!("refusal" in found)) return found;
   return { refusal: `spec.method: ${found.refusal}; got snapshot. Set up volume snapshots, or use clone.` };
 }

@@ -142,6 +142,50 @@ describe("a snapshot backup", () => {
     expect(w.jobs().map((one) => w.getJobConfig(one)["path"])).toEqual([w.backup("nightly")?.status?.path]);
   });
 
+  test("uses spec.backup.snapshotClass, and fails if the driver has no such class", async () => {
+    const backup = { ...SAMPLE_BACKUP_STORES, archive: { enabled: false }, snapshotClass: "offsite" };
+    w.applySpec({ backup });
+    w.createBackup("first", { method: "snapshot" });
+    await w.run();
+    expect(w.describeBackup("first")).toMatch(/^Failed: .*offsite.*spec\.backup\.snapshotClass/);
+    w.kube.put({ ...w.kube.all("VolumeSnapshotClass")[0], metadata: { name: "offsite" } });
+    w.createBackup("second", { method: "snapshot" });
+    await w.run();
+    expect(w.kube.all("VolumeSnapshot")).toMatchObject([{ spec: { volumeSnapshotClassName: "offsite" } }]);
+  });
+
+  test.each(["deleted", "replaced"])("warns once when the source volume is %s", async (fate) => {
+    const sweepLater = () => {
+      w.nowMs += 600_000;
+      return w.sweep();
+    };
+    const claim = {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      namespace: "retail",
+      name: "data-shop-1-0",
+    };
+    await w.kube.patch(claim, { metadata: { creationTimestamp: "2026-11-01T00:00:00Z" } });
+    w.createBackup("nightly", { method: "snapshot" });
+    await w.run();
+    await w.kube.patch(
+      { ...VOLUME_SNAPSHOT_TYPE, namespace: "retail", name: NAME },
+      { metadata: { creationTimestamp: ready.creationTime }, status: ready },
+    );
+    await w.run();
+    w.startJobs();
+    w.finishJob(NAME, SUCCESSFUL_BACKUP_RESULT);
+    await w.run();
+    await sweepLater();
+    expect(w.events("SourceVolumeDeleted")).toEqual([]);
+    if (fate === "deleted") await w.kube.delete(claim);
+    else await w.kube.patch(claim, { metadata: { creationTimestamp: new Date(w.nowMs).toISOString() } });
+    await sweepLater();
+    await sweepLater();
+    expect(w.events("SourceVolumeDeleted")).toEqual([expect.stringContaining("data-shop-1-0")]);
+    expect(w.backup("nightly")?.status).toMatchObject({ phase: "Succeeded", sourceVolumeDeleted: true });
+  });
+
   test("falls back to a clone if a volume in use cannot be snapshotted, and remembers that for the next backup", async () => {
     w.createBackup("nightly", { method: "snapshot" });
     await w.run();

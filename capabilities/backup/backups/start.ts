@@ -187,7 +187,7 @@ async function requestSnapshot(startContext: StartContext, backup: MySQLBackup):
   const { storageClassName } = claim.spec ?? {};
   const known = describeKnownSnapshotLimitation(cluster.status?.backup?.noSnapshots, storageClassName, now);
   if (known !== undefined) return fallBackToClone(startContext, backup, known);
-  const found = await findSnapshotClassForClaim(context.kube, claim);
+  const found = await findSnapshotClassForClaim(context.kube, claim, cluster.spec.backup?.snapshotClass);
   if ("refusal" in found) return found;
   const waitsFor = findArchiverStartWait(cluster, backup, { store: named.name, now });
   if (waitsFor !== undefined) return { waitsFor };

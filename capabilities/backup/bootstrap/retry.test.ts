@@ -49,6 +49,23 @@ describe.each([
   ["a snapshot", FROM_SNAPSHOT, "RestoreFailed", "Restoring"],
   ["SQL files", FROM_SQL, "InitFailed", "Creating"],
 ])("a new cluster from %s", (_, spec, reason, phase) => {
+  test("replaces the unbound claim and the Job when a mistyped StorageClass is corrected", async () => {
+    w.kube.put({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: "fast" } });
+    const onClass = (base: MySQLClusterSpec, storageClass: string) => ({
+      ...base,
+      storage: { ...base.storage, storageClass },
+    });
+    await create(onClass(spec, "typo"));
+    w.kube.put({ ...w.kube.find(VOLUME), status: { phase: "Pending" } } as KubeObject);
+    await w.run();
+    expect(w.listDeleteCalls("Job")).toEqual([]);
+    w.applySpec(onClass(spec, "fast"));
+    await w.run();
+    await w.run();
+    expect(w.kube.find(VOLUME)).toMatchObject({ spec: { storageClassName: "fast" } });
+    expect(w.jobs()).toHaveLength(1);
+  });
+
   test("reports the latest error during each retry, across controller restarts", async () => {
     await create(spec);
     for (const error of ["Access denied.", "The disk is full."]) {

@@ -4,11 +4,19 @@
  */
 import type { V1Affinity } from "@kubernetes/client-node";
 import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { listDeclaredMembers } from "../../../api/kinds/members";
 import { resourceNames } from "../../../api/kinds/names";
+import { parseQuantity } from "../../../api/kinds/quantity";
 import { POD_PATHS } from "../../../api/wire/paths";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { buildDataClaimTemplate } from "../../core/cluster/dataClaim";
 import { withDefaultResourceLimits, buildMysqlResources } from "../../core/cluster/pods/resources";
+import {
+  buildDataVolumeRequest,
+  isClaimSuperseded,
+  isUnboundClaim,
+  readStorageEnvironment,
+} from "../../core/cluster/volumeProvisioning";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { buildClusterOwnerReference, type KubeObject, type KubeObjectRef } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/run/context";
@@ -114,6 +122,14 @@ export async function reconcileVolumeFill(
   filling: VolumeFillSource,
 ): Promise<VolumeFillProgress> {
   const job = await readJob(context.kube, getVolumeFillJobRef(context, target));
+  if (job && (await hasSupersededClaim(context, target, filling))) {
+    await removeJob(context.kube, getVolumeFillJobRef(context, target));
+    await deletePartlyFilledClaim(context, target.instance);
+    return {
+      is: "under way",
+      message: `Recreating the claim of ${target.instance} with the new storage settings.`,
+    };
+  }
   return job ? monitorJob(context, { target, filling, job }) : startJob(context, target, filling);
 }
 
@@ -245,4 +261,20 @@ async function recordCompletion(
   if (!outcome) return;
   const event = { reason: "Succeeded", message: outcome.message } as const;
   await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [event], now);
+}
+
+/** Returns whether the claim never bound, and its class or size has since been corrected in the spec. */
+async function hasSupersededClaim(
+  context: ReconcileContext,
+  { instance }: VolumeFillTarget,
+  { snapshot }: VolumeFillSource,
+): Promise<boolean> {
+  const { kube, cluster, now } = context;
+  const member = listDeclaredMembers(cluster).find(({ name }) => name === instance);
+  const claim = await kube.get<KubeObject>(getDataClaimRef(context, instance));
+  if (!member || !claim || !isUnboundClaim(claim)) return false;
+  const request = buildDataVolumeRequest(cluster, member);
+  const maxBytes = Math.max(request.maxBytes, parseQuantity(snapshot?.size ?? "0"));
+  const environment = await readStorageEnvironment(kube, cluster);
+  return isClaimSuperseded(claim, { ...request, maxBytes }, { environment, now });
 }

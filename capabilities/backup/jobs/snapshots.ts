@@ -83,11 +83,13 @@ export async function findReadyVolumeSnapshot(
 const DEFAULT_CLASS_ANNOTATION = "snapshot.storage.kubernetes.io/is-default-class";
 
 /**
- * Returns a class for the driver, preferring the default one, or a clause that explains why there is none.
+ * Returns the `requested` class, or else a class for the driver, preferring the default one. If there is none,
+ * returns a clause that explains why.
  */
 export async function findSnapshotClass(
   kube: Pick<KubeClient, "list">,
   driver: string,
+  requested?: string,
 ): Promise<{ readonly name: string } | { readonly refusal: string }> {
   let all: readonly SnapshotClass[];
   try {
@@ -104,6 +106,12 @@ export async function findSnapshotClass(
     .sort(
       (a, b) => Number(isDefault(b)) - Number(isDefault(a)) || (a.metadata.name < b.metadata.name ? -1 : 1),
     );
+  if (requested !== undefined)
+    return fit.some(({ metadata }) => metadata.name === requested)
+      ? { name: requested }
+      : {
+          refusal: `the volume's driver has no VolumeSnapshotClass ${requested}, which the cluster's spec.backup.snapshotClass names`,
+        };
   const [first] = fit;
   return first
     ? { name: first.metadata.name }
