@@ -5,6 +5,7 @@ import type { ObservedInstance } from "../core/cluster/instance";
 import { getIntentEpoch, hasOutdatedIntent } from "../core/cluster/intent";
 import { listOptionsNeedingRestart } from "../core/cluster/startupOptions";
 import { describeReadinessWait, type OperationSituation } from "./decision";
+import { findPreflightFailure } from "./preflightFailure";
 
 export type ReconfigureBlocker = { readonly at: "online" | "restart" } & (
   | { readonly waitsFor: string }
@@ -82,6 +83,8 @@ function findPendingRestart(
   );
   const waiting = situation.cluster.status?.rollout?.waitingFor;
   const [first] = due;
+  const refused = first && findPreflightFailure(situation);
+  if (refused !== undefined) return { at: "restart", refused };
   if (first) return { at: "restart", waitsFor: waiting ?? `the restart of ${first.name}` };
   if (![...options].some((option) => !isDynamicOption(option))) return undefined;
   const why = dataInstances

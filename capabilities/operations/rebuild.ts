@@ -33,6 +33,7 @@ import {
   type RebuildSituation,
 } from "./rebuildVolumes";
 import type { ObservedInstance } from "../core/cluster/instance";
+import { checkReplacement } from "../core/run/preflight/check";
 
 const WIPE_STEP_PREFIX = "empty ";
 const nameWipeStep = (name: string): string => `${WIPE_STEP_PREFIX}${name}`;
@@ -53,7 +54,14 @@ type RebuildStage =
   | { readonly at: "done" };
 
 export const rebuildProcedure: OperationProcedure<RebuildFacts, WipeVolumeEffect> = {
-  read: readRebuildFacts,
+  async read(context, situation) {
+    const facts = await readRebuildFacts(context, situation);
+    const getStage = (name: string) => determineStage({ ...situation, ...facts }, name).at;
+    const current = listTargets(situation).find((name) => getStage(name) !== "done");
+    const next = situation.members.all.find(({ name }) => name === current && getStage(name) === "waiting");
+    const hold = next && (await checkReplacement(context, next, { replacesVolume: true }));
+    return { ...facts, preflightWait: hold?.waitsFor };
+  },
   begin(situation) {
     const names = listTargets(situation);
     const { exchange: { name = "", keptOn = "" } = {} } = situation;
@@ -158,7 +166,7 @@ function beginInstanceRebuild(
   const { name } = instance;
   const refused = findRejection(situation, instance) ?? situation.claims.get(name)?.problem;
   if (refused !== undefined) return { steps, end: buildFailedOutcome(refused, "Refused") };
-  const waitsFor = findBlocker(situation, instance);
+  const waitsFor = findBlocker(situation, instance) ?? situation.preflightWait;
   if (waitsFor !== undefined) return { steps, waitsFor };
   const claim = situation.claims.get(name)?.uid;
   if (claim === undefined) return { steps, waitsFor: `the PersistentVolumeClaim of ${name} to be created` };

@@ -22,6 +22,8 @@ interface Claim {
 }
 
 export interface RebuildFacts {
+  /** A `waitsFor` phrase, set while the next instance's new pod is not known to be viable. */
+  readonly preflightWait?: string;
   /** The data volumes' claims, by instance. */
   readonly claims: ReadonlyMap<string, Claim>;
   /** For `from: backup`: the backup to restore, or why none is usable. */

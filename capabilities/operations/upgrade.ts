@@ -27,6 +27,7 @@ import type { OperationOutcome, OperationStepState } from "./status";
 import { checkUpgradeCompatibility, describeUpgradeProblems } from "./upgradeCheck";
 import { describeUpgradeStartFailure } from "./upgradeFailure";
 import type { UpgradeCheckState } from "../core/run/observed";
+import { findPreflightFailure } from "./preflightFailure";
 
 const CHECK_STEP = "look for what is gone";
 const WRITE_STEP = "set spec.version";
@@ -181,10 +182,11 @@ function evaluateCheck(situation: UpgradeSituation): OperationDecision<WriteVers
 function trackRollout(situation: UpgradeSituation): OperationDecision<WriteVersion> {
   if (isRolledOut(situation)) return verifyUpgrade(situation);
   const { members, cluster } = situation;
-  const failure = members.all
-    .filter((one) => !isImageUpgradePending(one))
-    .map((one) => describeUpgradeStartFailure(one, situation.now))
-    .find((why) => why !== undefined);
+  const failure =
+    members.all
+      .filter((one) => !isImageUpgradePending(one))
+      .map((one) => describeUpgradeStartFailure(one, situation.now))
+      .find((why) => why !== undefined) ?? findFailureBeforeRestart(situation);
   const currentSteps = buildRolloutSteps(situation);
   if (failure !== undefined && canRollBack(situation))
     return rollBack(situation, currentSteps, buildFailedOutcome(`${failure}.`));
@@ -197,6 +199,15 @@ function trackRollout(situation: UpgradeSituation): OperationDecision<WriteVersi
       : `an instance to recover (${failure})`;
   return { steps: currentSteps, waitsFor, awaitsRollout: true };
 }
+
+/** Allows for a brief registry outage. */
+const PREFLIGHT_PATIENCE_MS = 60_000;
+
+/** Once an instance runs the new version, waiting for a node or a quota costs less than a rollback. */
+const findFailureBeforeRestart = (situation: OperationSituation): string | undefined =>
+  listRestartedInstances(situation).length === 0
+    ? findPreflightFailure(situation, PREFLIGHT_PATIENCE_MS)
+    : undefined;
 
 function buildRolloutSteps(situation: OperationSituation): readonly OperationStepState[] {
   if (isPastPointOfNoReturn(situation))

@@ -38,6 +38,11 @@ function isWebhookUnavailable(error: KubeError): boolean {
   return error.status >= 500 && /failed calling webhook/.test(error.reason);
 }
 
+/** Server-side apply returns 500 for an unknown field or a value of the wrong type. */
+function isTypeMismatch(error: KubeError): boolean {
+  return error.status === 500 && /failed to create typed patch object/.test(error.reason);
+}
+
 /** A rejection that retrying will not fix, as the Stalled condition reports it. */
 export interface PersistentApiRejection {
   readonly reason: "QuotaExceeded" | "Forbidden";
@@ -100,7 +105,8 @@ export function classifyPodRejection(error: unknown): PodRejection | undefined {
 }
 
 const isPersistent = (error: KubeError): boolean =>
-  (isDefinitiveApiRejection(error) || isWebhookUnavailable(error)) && !TRANSIENT_ERROR.test(error.reason);
+  (isDefinitiveApiRejection(error) || isWebhookUnavailable(error) || isTypeMismatch(error)) &&
+  !TRANSIENT_ERROR.test(error.reason);
 
 function suggestRemedy(text: string, isQuotaError: boolean): string {
   if (LIMIT_RANGE_ERROR.test(text))

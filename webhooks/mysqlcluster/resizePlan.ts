@@ -7,9 +7,36 @@ import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem
 import type { SpecChange } from "../../api/plan/state";
 import { formatCount } from "../../lib/formatCount";
 import { formatFieldValue } from "./planFormat";
+import { parseQuantityNanos } from "../../api/kinds/quantity";
+
+export function describeInPlaceResize(
+  step: PlanStepOfKind<"resize">,
+  change: SpecChange,
+): ValidationProblem[] {
+  const caveats = listCaveats(step, change).map((text) => createPlanEntry(["spec", "resources"], text));
+  return [...describeFields(step, change), ...caveats];
+}
+
+/** The init container keeps its original requests, and the kubelet counts the page cache as used memory. */
+function listCaveats({ members }: PlanStepOfKind<"resize">, { before, after }: SpecChange): string[] {
+  const isLowered = (part: "requests" | "limits", resource: "cpu" | "memory"): boolean =>
+    members.some(({ group }) => {
+      const [from, to] = [before, after].map((spec) =>
+        parseQuantityNanos(resolveGroupSpec(spec, group).resources[part]?.[resource] ?? ""),
+      );
+      return from !== undefined && to !== undefined && to < from;
+    });
+  const example = isLowered("limits", "memory") ? ", as when its page cache exceeds the new limit" : "";
+  const caveats = [`fallback: a pod that its node cannot resize is restarted${example}`];
+  if (isLowered("requests", "cpu") || isLowered("requests", "memory"))
+    caveats.push(
+      "reserved: nodes and quotas may keep the previous requests reserved until each pod next restarts",
+    );
+  return caveats;
+}
 
 /** Returns one line per field and group. Options that depend on memory are adjusted online. */
-export function describeInPlaceResize(
+function describeFields(
   { members }: PlanStepOfKind<"resize">,
   { before, after }: SpecChange,
 ): ValidationProblem[] {

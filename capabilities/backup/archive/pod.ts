@@ -24,10 +24,11 @@ import type { ObservedArchiver } from "../../core/run/observedBackups";
 import { resolveArchiveStore } from "./store";
 import { parseArchiverState } from "./state";
 import { describePodOwner, findPodBlockedByArchiver } from "./yieldNode";
+import { applyArchiverIfViable } from "./preflight";
 
 interface ArchiverObservation extends Pick<
   ObservedArchiver,
-  "state" | "trouble" | "asideFor" | "isWithoutPod"
+  "state" | "trouble" | "asideFor" | "isWithoutPod" | "preflightProblem"
 > {
   /** The Deployment's creation time. Absent if it does not exist yet. */
   readonly made?: string;
@@ -61,7 +62,7 @@ export async function ensureArchiver(
   const isCertified = presentsExternalCertificate(context);
   const input = { cluster, clusterId, asked, place, isAside, isCertified };
   const wanted = buildArchiverDeployment(input, settings);
-  const foreign = await applier.applyAll([wanted]);
+  const { foreign, preflightProblem } = await applyArchiverIfViable(context, { stored, wanted }, pods);
   const made = stored ?? (await readOwnedObject<Deployment>(context, getArchiverDeploymentRef(context)));
   if (foreign.length > 0 || !made) return { foreign };
   const names = pods.map(({ metadata }) => metadata.name);
@@ -76,6 +77,7 @@ export async function ensureArchiver(
     ...getCreationTime(made),
     ...report,
     ...copyFailure,
+    preflightProblem,
     ...(others.length > 0 && { foreign: others }),
   };
 }

@@ -53,6 +53,8 @@ export interface ObservedInstance {
     readonly createdAt?: string;
     readonly readySince?: string;
     readonly terminating: boolean;
+    /** No main container has run yet. A pod that waits for a volume or a scheduler reports no error. */
+    readonly neverStarted?: true;
     /** Why the pod is not running, such as Unschedulable, with the message from Kubernetes. */
     readonly trouble?: PodProblem;
     /** The options with which mysqld first started in this pod. */

@@ -1,5 +1,6 @@
 /** Determines from a pod's status why it is not running. */
 import type { V1Pod } from "@kubernetes/client-node";
+import type { Pod } from "../../../lib/kube/objects";
 
 export interface PodProblem {
   /** A Stalled reason (Unschedulable, ImagePull or SecretIncomplete), or else the reason from Kubernetes. */
@@ -8,6 +9,9 @@ export interface PodProblem {
   /** The container that fails to start. Absent if the pod has not been scheduled. */
   readonly container?: string;
 }
+
+/** A running scheduler marks even an unschedulable pod within seconds. */
+export const SCHEDULER_TIMEOUT_MS = 30_000;
 
 const TRANSIENT_WAITING_REASONS = new Set(["ContainerCreating", "PodInitializing"]);
 
@@ -31,4 +35,17 @@ export function findPodProblem(pod: Pick<V1Pod, "status">): PodProblem | undefin
     };
   const reason = /ImagePull|InvalidImageName|ErrImage/.test(waiting.reason) ? "ImagePull" : waiting.reason;
   return { reason, message, container };
+}
+
+/** A pod that names a nonexistent scheduler stays Pending, with no condition and no event. */
+export function findAbsentScheduler({ metadata, spec, status }: Pod, now: Date): PodProblem | undefined {
+  const { nodeName, schedulerName = "default-scheduler" } = spec ?? {};
+  const isIgnored =
+    status?.phase === "Pending" && nodeName === undefined && schedulerName !== "default-scheduler";
+  const isOverdue = now.getTime() - Date.parse(metadata.creationTimestamp ?? "") > SCHEDULER_TIMEOUT_MS;
+  if (!isIgnored || !isOverdue) return undefined;
+  return {
+    reason: "Unschedulable",
+    message: `scheduler ${schedulerName} has not scheduled the pod. Check pod.schedulerName.`,
+  };
 }

@@ -248,6 +248,8 @@ export interface RolloutProgress {
   readonly outdated: readonly { readonly name: string; readonly why: string }[];
   /** Absent if a step was performed or none is due. */
   readonly waitsFor?: string;
+  /** Why the replacement of the next pod would not start. */
+  readonly preflightProblem?: string;
   /** The pod that was restarted. */
   readonly restarted?: { readonly name: string; readonly why: string };
   /** The user restarts the pods (`update.strategy: onDelete`). */

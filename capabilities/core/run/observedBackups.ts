@@ -10,6 +10,8 @@ export interface ObservedArchiver {
   readonly state?: ArchiveState;
   /** A sentence that explains why the archiver is not running. Absent while it runs. */
   readonly trouble?: string;
+  /** Why the archiver keeps its previous pod template. */
+  readonly preflightProblem?: string;
   /** The workload for which the archiver is paused, such as "Job x". It resumes automatically. */
   readonly asideFor?: string;
   /** Kubernetes has not created the pod yet and reports no reason. */

@@ -1,5 +1,5 @@
 /** A sidecar that does not exit must delay its pod for seconds, not for MySQL's whole grace period. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { Pod } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { isTerminationBlockedBySidecar } from "./lingering";
@@ -49,6 +49,8 @@ test("shortens the grace period of lingering pods only", async () => {
   const { deletionTimestamp } = metadata;
   const going = { ...stored.metadata, deletionTimestamp, deletionGracePeriodSeconds: 120 };
   w.kube.put({ ...stored, status, metadata: going } as Pod);
+  const deletion = vi.spyOn(w.kube, "delete");
   await w.run();
+  expect(deletion).toHaveBeenCalledWith(expect.anything(), stored.metadata.uid, 1);
   expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
 });

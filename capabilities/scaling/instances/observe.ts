@@ -11,9 +11,10 @@ import { parseInstanceOrdinal } from "../../../api/kinds/names";
 import { getContainerMemoryBytes } from "../../../api/plan/resize";
 import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/startupOptions";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";
-import { findPodProblem } from "../../core/cluster/podProblem";
+import { findAbsentScheduler, findPodProblem } from "../../core/cluster/podProblem";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { getRequestedPodResources, getActualPodResources } from "../../core/cluster/podResize";
+import { findCrashingContainer } from "./crashingContainers";
 
 /** Uses the labels, so it also works for a member that is no longer in the spec. */
 export function inferMemberFromStatefulSet(clusterName: string, { metadata }: StatefulSet): DeclaredMember {
@@ -45,11 +46,10 @@ export const getPodControllerUid = (name: string, pods: readonly Pod[]): string 
 
 type ObservedPod = NonNullable<ObservedInstance["pod"]>;
 
-export function observeMemberPod(name: string, pods: readonly Pod[]): ObservedInstance["pod"] {
+export function observeMemberPod(name: string, pods: readonly Pod[], now: Date): ObservedInstance["pod"] {
   const found = findMemberPod(name, pods);
   if (!found) return undefined;
   const { metadata, spec, status } = found;
-  const trouble = findPodProblem(found);
   const startedWith = parseOptionsJson(metadata.annotations?.[STARTUP_OPTIONS_ANNOTATION]);
   const revision = metadata.annotations?.[ANNOTATION.revision];
   const zone = metadata.labels?.["topology.kubernetes.io/zone"];
@@ -61,11 +61,20 @@ export function observeMemberPod(name: string, pods: readonly Pod[]): ObservedIn
     ...readPodTimestamps(found),
     phase: status?.phase,
     terminating: metadata.deletionTimestamp !== undefined,
-    ...(trouble && { trouble }),
+    ...observeStartup(found, now),
     ...(startedWith && { startedWith }),
     ...(revision !== undefined && { revision }),
     ...observeMysqlContainer(found),
   };
+}
+
+function observeStartup(pod: Pod, now: Date): Pick<ObservedPod, "trouble" | "neverStarted"> {
+  const trouble = findCrashingContainer(pod, now) ?? findPodProblem(pod) ?? findAbsentScheduler(pod, now);
+  const { phase, containerStatuses = [] } = pod.status ?? {};
+  const hasRun = containerStatuses.some(
+    ({ state, lastState }) => state?.running ?? state?.terminated ?? lastState?.terminated,
+  );
+  return { ...(trouble && { trouble }), ...(phase === "Pending" && !hasRun && { neverStarted: true }) };
 }
 
 function readPodTimestamps({ metadata, status }: Pod): Pick<ObservedPod, "createdAt" | "readySince"> {

@@ -115,7 +115,7 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
         ...pickIdentity(member),
         wanted: false,
         ...observeStatefulSet(existing.get(member.name)),
-        pod: observeMemberPod(member.name, pods),
+        pod: observeMemberPod(member.name, pods, context.now),
       })),
     ],
   };
@@ -327,7 +327,7 @@ function observeInstance(
   const found = {
     ...pickIdentity(member),
     ...observeStatefulSet(existing),
-    pod: observeMemberPod(member.name, pods),
+    pod: observeMemberPod(member.name, pods, context.now),
   };
   return {
     ...found,

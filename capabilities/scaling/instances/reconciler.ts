@@ -84,7 +84,7 @@ export const clusterStopReconciler: Reconciler = {
 
 /** Reports a pod problem that needs manual intervention. */
 function buildPodProblemConditions({ observed }: ClusterStatusContext): readonly ConditionFinding[] {
-  const stallingReasons = ["Unschedulable", "ImagePull", "SecretIncomplete"];
+  const stallingReasons = ["Unschedulable", "ImagePull", "SecretIncomplete", "ContainerFailing"];
   const troubled = (observed.instances ?? []).find(({ pod }) =>
     stallingReasons.includes(pod?.trouble?.reason ?? ""),
   );

@@ -68,8 +68,8 @@ function decideNext(
   // Replacing a pod that is not running is harmless. This lets a spec change fix a nonexistent image.
   const stuck = candidates.find(
     (one) =>
-      one.pod?.trouble &&
-      !one.pod.terminating &&
+      one.pod?.terminating === false &&
+      (one.pod.trouble !== undefined || one.pod.neverStarted === true) &&
       one.member === undefined &&
       findRestartBlocker(one) === undefined,
   );

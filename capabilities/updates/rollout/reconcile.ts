@@ -17,8 +17,13 @@ import { parseDurationMs } from "../../../api/kinds/duration";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { RolloutPacing } from "./pacing";
+import { checkReplacement } from "../../core/run/preflight/check";
+import { deleteTrials } from "../../core/run/preflight/trial";
 
-type StepResult = Pick<RolloutProgress, "waitsFor" | "restarted" | "byPerson" | "isWindow"> & {
+type StepResult = Pick<
+  RolloutProgress,
+  "waitsFor" | "restarted" | "byPerson" | "isWindow" | "preflightProblem"
+> & {
   readonly isPaused?: boolean;
 };
 
@@ -28,6 +33,11 @@ export async function reconcileRollout(context: ReconcileContext): Promise<Parti
     why,
   }));
   const byHand = context.cluster.spec.update.strategy === "onDelete";
+  const upToDate = context.members.all.filter(({ name }) => !outdated.some((one) => one.name === name));
+  await deleteTrials(
+    context,
+    upToDate.map(({ name }) => resourceNames.pod(name)),
+  );
   const restartResult = await restartNext(context);
   const result =
     restartResult === undefined || restartResult.isPaused
@@ -38,7 +48,8 @@ export async function reconcileRollout(context: ReconcileContext): Promise<Parti
   const since = outdated.length > 0 && {
     since: getRolloutStart(context.cluster) ?? formatRfc3339(context.now),
   };
-  return { rollout: { outdated, byHand, waitsFor, restarted, ...pauseFlags, ...since } };
+  const preflightProblem = restartResult?.preflightProblem;
+  return { rollout: { outdated, byHand, waitsFor, restarted, preflightProblem, ...pauseFlags, ...since } };
 }
 
 /** Returns when the current change was first observed, according to the status. */
@@ -73,8 +84,12 @@ async function restartNext(context: ReconcileContext): Promise<StepResult | unde
     case "pause":
       return { waitsFor: step.waitsFor, isPaused: true };
     case "handOver":
-      return { waitsFor: await requestSwitchover(context, step.from) };
+      return (
+        (await runPreflight(context, step.from)) ?? { waitsFor: await requestSwitchover(context, step.from) }
+      );
     case "restart": {
+      const hold = await runPreflight(context, step.instance);
+      if (hold) return hold;
       const { name, pod } = step.instance;
       const ref = {
         apiVersion: "v1",
@@ -87,6 +102,17 @@ async function restartNext(context: ReconcileContext): Promise<StepResult | unde
       return { restarted: { name, why: step.why } };
     }
   }
+}
+
+/** Returns undefined if the pod may be replaced. A failed check does not hold up agent updates. */
+async function runPreflight(
+  context: ReconcileContext,
+  instance: ObservedInstance,
+): Promise<StepResult | undefined> {
+  const hold = await checkReplacement(context, instance);
+  return (
+    hold && { waitsFor: hold.waitsFor, preflightProblem: hold.problem, isPaused: hold.problem !== undefined }
+  );
 }
 
 /** Returns what the rollout waits for next. */

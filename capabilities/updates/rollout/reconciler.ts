@@ -2,7 +2,7 @@
 import type { Reconciler } from "../../core/run/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
 import type { ObservedClusterState } from "../../core/run/observed";
-import type { ClusterStatus } from "../../core/run/status/facts";
+import { stalledCondition, type ClusterStatus } from "../../core/run/status/facts";
 import { reconcileRollout } from "./reconcile";
 
 /** Runs late, when the state of the members and any membership change are known. */
@@ -38,6 +38,10 @@ export const rolloutReconciler: Reconciler = {
   only: "running",
   reconcile: reconcileRollout,
   status: ({ observed }) => ({ rollout: buildRolloutStatus(observed) }),
+  conditions({ observed }) {
+    const problem = observed.rollout?.preflightProblem ?? observed.archive?.preflightProblem;
+    return problem === undefined ? [] : [stalledCondition("PreflightFailed", problem)];
+  },
   events({ observed }) {
     const { restarted } = observed.rollout ?? {};
     return restarted

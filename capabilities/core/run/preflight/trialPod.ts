@@ -7,7 +7,7 @@ import type { V1Container, V1ContainerStatus, V1PodSpec } from "@kubernetes/clie
 import { ANNOTATION, LABEL } from "../../../../api/kinds/labels";
 import type { Pod } from "../../../../lib/kube/objects";
 import { renderMyCnf, type MyCnfOptions } from "../../cluster/options";
-import { findPodProblem } from "../../cluster/podProblem";
+import { findPodProblem, SCHEDULER_TIMEOUT_MS } from "../../cluster/podProblem";
 import { buildAnnotationVolumeItem } from "../../cluster/pods/volumes";
 import { listContainers, type Obstacle, type PodWithSpec, type Replacement } from "./replacement";
 
@@ -19,8 +19,6 @@ const NEW_OPTIONS = "new-options";
 /** A control: if mysqld also rejects the options that it is running with, the trial proves nothing. */
 const CURRENT_OPTIONS = "current-options";
 const RESOURCES = { requests: { cpu: "10m", memory: "32Mi" }, limits: { cpu: "500m", memory: "256Mi" } };
-/** A running scheduler marks even an unschedulable pod within seconds. */
-const SCHEDULER_TIMEOUT_MS = 30_000;
 /** Allows for a slow image pull. The trial continues after this time, but is reported as stalled. */
 const START_TIMEOUT_MS = 600_000;
 const EXIT_KILLED = 137;
@@ -104,13 +102,18 @@ function buildTrialContainers(original: V1Container, index: number, files: reado
     ...files.map((file) => ({
       ...mysql,
       name: file,
-      command: ["mysqld", ...buildValidationArguments(`/options/${file}`)],
+      command: buildValidationCommand("mysqld", `/options/${file}`),
       volumeMounts: [{ name: "options", mountPath: "/options", readOnly: true }],
     })),
   ];
 }
 
-export const buildValidationArguments = (file: string): string[] => [
+/** Exits with 1 if mysqld logs an error. mysqld itself exits with 0 for an invalid InnoDB option (measured on 9.7.4). */
+export const buildValidationCommand = (mysqld: string, file: string): string[] => [
+  "sh",
+  "-c",
+  `! "$0" "$@" 2>&1 | grep -F '[ERROR]'`,
+  mysqld,
   `--defaults-file=${file}`,
   "--validate-config",
   "--secure-file-priv=NULL",

@@ -139,12 +139,13 @@ export function computeRequeueDelayMs(
 
 function getPhaseRequeueMs(
   { phase }: ClusterStatus,
-  { instances = [], restoring }: Partial<ObservedClusterState>,
+  { instances = [], restoring, rollout }: Partial<ObservedClusterState>,
 ): number | undefined {
   // An administrator must act. If a pod is created anyway, the watch reports it.
   if (phase === "Failed" || (phase === "Creating" && instances.some(({ refused }) => refused)))
     return REQUEUE_BLOCKED_MS;
   if (phase === "Deleting") return REQUEUE_BLOCKED_MS; // The cluster serves until its final backup completes.
+  if (phase === "Updating" && rollout?.preflightProblem !== undefined) return REQUEUE_BLOCKED_MS;
   if (restoring) return REQUEUE_BLOCKED_MS; // The watch reports when the restore pod finishes.
   if (phase === "Ready" || phase === "ReadOnly" || phase === "Stopped") return undefined;
   return phase === "Degraded" ? REQUEUE_DEGRADED_MS : REQUEUE_BUSY_MS;

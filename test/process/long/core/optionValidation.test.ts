@@ -1,6 +1,6 @@
 /** Admission must accept the same my.cnf values as a real mysqld. */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -13,6 +13,10 @@ import {
   TESTED_MYSQL_SERIES,
   type MysqlPackage,
 } from "../../../kit/process/mysqlPackage";
+import {
+  buildValidationCommand,
+  renderTrialOptions,
+} from "../../../../capabilities/core/run/preflight/trialPod";
 
 let mysqld: MysqlPackage;
 let directory: string;
@@ -123,4 +127,20 @@ test("admission accepts every MySQL default value", () => {
   // The default buffer pool exceeds the sample cluster's memory, so admission is right to reject it.
   expect(refused.filter(({ option }) => option !== "innodb_buffer_pool_size")).toEqual([]);
   expect(checked.length).toBeGreaterThan(listMysqlOptionNames(TESTED_MYSQL_SERIES).length / 2);
+});
+
+test.each<[Record<string, string>, number]>([
+  [{}, 0],
+  [{ innodb_buffer_pool_size: "200G", innodb_flush_method: '"fsync"', tmpdir: "/missing" }, 0],
+  [{ clone_max_concurrency: "4", "validate_password.length": "9" }, 0],
+  [{ thread_handling: "typo" }, 1],
+  [{ back_log: "lots" }, 1],
+  [{ innodb_flush_method: "typo" }, 1],
+])("the trial pod's validation of %j exits with %i", (options, exitCode) => {
+  const file = join(directory, "trial-options");
+  writeFileSync(file, renderTrialOptions(options));
+  const config = Object.entries(mysqld.config).map(([name, value]) => `--${name}=${value}`);
+  const [command, ...words] = buildValidationCommand(mysqld.command, file);
+  const { status, stdout } = spawnSync(command, [...words, ...config], { encoding: "utf8", timeout: 60_000 });
+  expect([status, stdout.includes("[ERROR]")], stdout).toEqual([exitCode, exitCode === 1]);
 });
