@@ -87,7 +87,7 @@ class ScheduledCluster extends OperationTestHarness {
 async function start(instances = 1, more: MySQLClusterSpec = {}): Promise<ScheduledCluster> {
   const shop = new ScheduledCluster();
   shop.base = { instances, ...more };
-  shop.voters = SAMPLE_VOTER_NAMES.slice(0, instances);
+  shop.voters = [...SAMPLE_VOTER_NAMES.slice(0, instances), ...(more.witness ? ["shop-witness"] : [])];
   shop.kube.put(buildNode("a"));
   shop.add("Secret", "keys", { data: { token: "eA==" } });
   await shop.createReadyCluster(shop.base, shop.voters);
@@ -186,11 +186,25 @@ test.each<[string, object]>([
   expect([shop.restarted(), shop.trials()]).toEqual([["shop-0"], []]);
 });
 
+test("the switchover that applies readOnly needs no viable replacement", async () => {
+  const shop = await start(3, { pod: { env: fromSecret("deleted", "token") } });
+  await shop.change({ readOnly: true });
+  shop.simulateHealthyMembers(shop.voters, { refusesWrites: false });
+  await shop.run();
+  expect(shop.agents.asked).toContain("transfer shop-0");
+});
+
 describe("scheduling", () => {
   test("checks the pods of a read pool", async () => {
     const shop = await start(1, { readReplicas: [{ name: "reports" }] });
     await shop.change({ readReplicas: [{ name: "reports", pod: { nodeSelector: { disk: "typo" } } }] });
     shop.expectHeld("shop-reports-0 keeps running");
+  });
+
+  test("checks the pod of the witness", async () => {
+    const shop = await start(2, { witness: {} });
+    await shop.change({ witness: { pod: { nodeSelector: { disk: "typo" } } } });
+    shop.expectHeld("shop-witness keeps running");
   });
 
   test("holds required anti-affinity until there is another node", async () => {
@@ -269,6 +283,13 @@ describe("the trial pod", () => {
     expect([shop.restarted(), shop.condition("Stalled").status]).toEqual([[], "False"]);
     await shop.finishTrial({}, 6);
     expect([shop.restarted(), shop.trials()]).toEqual([["shop-2", "shop-1"], []]);
+  });
+
+  test("accepts an image that was pulled but lacks the trial's command", async () => {
+    const shop = await start();
+    await shop.change({ pod: { sidecars: [{ name: "ship", image: "ship" }] } });
+    await shop.finishTrial({ "image-1": { waiting: { reason: "CreateContainerError" } } });
+    expect(shop.restarted()).toEqual(["shop-0"]);
   });
 
   test("detects an image without mysqld", async () => {

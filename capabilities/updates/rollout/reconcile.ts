@@ -4,7 +4,7 @@ import type { ReconcileContext } from "../../core/run/context";
 import { describePendingDisruption } from "../../core/run/pendingEffects";
 import { describeScalingWait } from "../../core/run/status/scaling";
 import { decideRolloutStep, type RolloutStep } from "./decide";
-import { planRollingRestart } from "../../core/run/restarts";
+import { hasOutdatedReadOnlyMode, planRollingRestart } from "../../core/run/restarts";
 import { decideAgentUpdateStep, type AgentUpdateStep } from "./agentUpdate";
 import {
   describeMaintenanceWindowWait,
@@ -84,6 +84,9 @@ async function restartNext(context: ReconcileContext): Promise<StepResult | unde
     case "pause":
       return { waitsFor: step.waitsFor, isPaused: true };
     case "handOver":
+      // A switchover applies spec.readOnly without replacing any pod.
+      if (hasOutdatedReadOnlyMode(step.from))
+        return { waitsFor: await requestSwitchover(context, step.from) };
       return (
         (await runPreflight(context, step.from)) ?? { waitsFor: await requestSwitchover(context, step.from) }
       );

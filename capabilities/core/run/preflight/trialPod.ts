@@ -21,6 +21,7 @@ const CURRENT_OPTIONS = "current-options";
 const RESOURCES = { requests: { cpu: "10m", memory: "32Mi" }, limits: { cpu: "500m", memory: "256Mi" } };
 /** Allows for a slow image pull. The trial continues after this time, but is reported as stalled. */
 const START_TIMEOUT_MS = 600_000;
+const EXIT_NOT_STARTED = 128;
 const EXIT_KILLED = 137;
 
 export interface OptionChange {
@@ -136,10 +137,17 @@ export function evaluateTrial(stored: Pod, wanted: PodWithSpec, now: Date): Tria
   const statuses = containerStatuses.filter((status) => containers.some(({ name }) => name === status.name));
   const obstacle = statuses.map(findStartFailure).find(Boolean) ?? findRejectedOption(statuses);
   if (obstacle) return obstacle;
-  if (statuses.filter(({ state }) => state?.terminated).length === containers.length) return "passed";
+  if (statuses.filter(getExit).length === containers.length) return "passed";
   // A pod fails without running if its node rejects or evicts it.
   if (phase === "Failed" || findPodProblem(stored)?.reason === "Unschedulable") return "unschedulable";
   return findTimeout(stored, now) ?? "running";
+}
+
+/** Depending on the runtime, a container whose command does not exist either terminates or keeps waiting. */
+function getExit({ state }: V1ContainerStatus): { exitCode: number; message?: string } | undefined {
+  const { reason = "", message } = state?.waiting ?? {};
+  const cannotStart = ["CreateContainerError", "RunContainerError"].includes(reason);
+  return cannotStart ? { exitCode: EXIT_NOT_STARTED, message } : state?.terminated;
 }
 
 function findTimeout({ metadata, spec }: Pod, now: Date): Obstacle | undefined {
@@ -162,7 +170,7 @@ function getImageField(container: string): string {
 }
 
 function findStartFailure(status: V1ContainerStatus): Obstacle | undefined {
-  const { name, image, state } = status;
+  const { name, image } = status;
   const field = getImageField(name);
   const problem = findPodProblem({ status: { containerStatuses: [status] } });
   // The kubelet alternates between two messages while it retries, so neither is quoted.
@@ -174,7 +182,7 @@ function findStartFailure(status: V1ContainerStatus): Obstacle | undefined {
     };
   if (problem?.reason === "CreateContainerConfigError")
     return { field: "pod", cause: problem.message, remedy: "Correct the security context" };
-  const { exitCode = 0, message = `exit code ${exitCode}` } = state?.terminated ?? {};
+  const { exitCode = 0, message = `exit code ${exitCode}` } = getExit(status) ?? {};
   if (name !== MYSQL || exitCode === 0 || exitCode === EXIT_KILLED) return undefined;
   return {
     field,
