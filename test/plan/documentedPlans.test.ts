@@ -57,6 +57,7 @@ test("the table in docs/changes.md lists exactly the kinds of plan line that adm
   const files = [
     "webhooks/mysqlcluster/plan.ts",
     "webhooks/mysqlcluster/onlinePlan.ts",
+    "webhooks/mysqlcluster/resizePlan.ts",
     "webhooks/mysqlcluster/membershipPlan.ts",
     "webhooks/mysqlcluster/volumePlan.ts",
     "webhooks/mysqlcluster/cloneEstimate.ts",

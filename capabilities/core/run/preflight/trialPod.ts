@@ -15,8 +15,9 @@ export const TRIAL_COMPONENT = "preflight";
 
 const MYSQL = "mysql";
 const INSTALLER = "porpoise";
+/** Validates the option file in the annotation porpoise.dev/new-options. */
 const NEW_OPTIONS = "new-options";
-/** A control: if mysqld also rejects the options that it is running with, the trial proves nothing. */
+/** A control: if mysqld also rejects porpoise.dev/current-options, the trial proves nothing. */
 const CURRENT_OPTIONS = "current-options";
 const RESOURCES = { requests: { cpu: "10m", memory: "32Mi" }, limits: { cpu: "500m", memory: "256Mi" } };
 /** Allows for a slow image pull. The trial continues after this time, but is reported as stalled. */
