@@ -192,12 +192,24 @@ test.each(rows)("$name", ({ next, previous, facts, says }) => {
 });
 
 test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
-  ["all volumes", size("10Gi"), size("20Gi"), ["plan: expand: 3 volumes 10Gi -> 20Gi, online"]],
+  [
+    "all volumes",
+    size("10Gi"),
+    size("20Gi"),
+    [
+      "plan: expand: 3 volumes 10Gi -> 20Gi, online",
+      "plan: irreversible: an expanded volume cannot shrink in place",
+    ],
+  ],
   [
     "volumes of different sizes",
     withVolumeSizes(size("10Gi"), "10Gi", "12Gi", "50Gi"),
     size("20Gi"),
-    ["plan: expand: 1 volume 10Gi -> 20Gi, online", "plan: expand: 1 volume 12Gi -> 20Gi, online"],
+    [
+      "plan: expand: 1 volume 10Gi -> 20Gi, online",
+      "plan: expand: 1 volume 12Gi -> 20Gi, online",
+      "plan: irreversible: an expanded volume cannot shrink in place",
+    ],
   ],
   [
     "none if they are already large enough",
@@ -209,7 +221,10 @@ test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
     "the volumes of a pool",
     buildShopCluster({ readReplicas: [{ name: "eu", storage: { size: "10Gi" } }] }),
     buildShopCluster({ readReplicas: [{ name: "eu", storage: { size: "30Gi" } }] }),
-    ["plan: expand: 1 volume 10Gi -> 30Gi, online"],
+    [
+      "plan: expand: 1 volume 10Gi -> 30Gi, online",
+      "plan: irreversible: an expanded volume cannot shrink in place",
+    ],
   ],
 ])("the plan names the volumes that expand: %s", (_, before, after, lines) => {
   expect(reviewClusterChange(after, before).map(formatValidationProblem)).toEqual(lines);

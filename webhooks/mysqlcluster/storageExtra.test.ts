@@ -73,6 +73,7 @@ describe("plan for extra volumes", () => {
   test("expands a volume online", () => {
     expect(planned([LOGS], [{ ...LOGS, size: "40Gi" }])).toEqual([
       "plan: expand: volume logs of shop-0, shop-1, shop-2 20Gi -> 40Gi, online",
+      "plan: irreversible: an expanded volume cannot shrink in place",
     ]);
   });
 

@@ -222,7 +222,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "maintenance.hours[].schedule": ["api/kinds/cronSchedule.ts", "schedule"],
   "maintenance.hours[].duration": ["api/plan/windows.ts", "duration"],
   "maintenance.hours[].timeZone": ["api/kinds/cronSchedule.ts", "timeZone"],
-  "maintenance.restarts": ["capabilities/updates/rollout/reconcile.ts", "restarts"],
+  "maintenance.restarts": ["capabilities/core/cluster/maintenanceWindow.ts", "restarts"],
   "maintenance.upgrade": ["capabilities/updates/catalog/desiredImage.ts", "maintenance?.upgrade"],
   "update.agent": ["capabilities/updates/rollout/agentUpdate.ts", "policy"],
   "pdb.maxUnavailable": ["capabilities/scaling/instances/reconcile.ts", "pdb.maxUnavailable"],

@@ -9,8 +9,14 @@ import { formatCloneEstimate } from "../common/cloneEstimate";
 import type { ClusterSpecAndStatus } from "./cloneEstimate";
 
 /** Returns one line for each set of volumes with the same size. */
-export const describeVolumeExpansions = (steps: readonly ChangePlanStep[]): ValidationProblem[] =>
-  steps.flatMap((step) => (step.do === "grow" ? [describeExpansion(step)] : []));
+export function describeVolumeExpansions(steps: readonly ChangePlanStep[]): ValidationProblem[] {
+  const lines = steps.flatMap((step) => (step.do === "grow" ? [describeExpansion(step)] : []));
+  if (lines.length === 0) return [];
+  return [
+    ...lines,
+    createPlanEntry(["spec", "storage"], "irreversible: an expanded volume cannot shrink in place"),
+  ];
+}
 
 function describeNewVolumes({ storageClass, toBytes }: ReplacementVolume): string {
   const size = toBytes === undefined ? "" : ` of ${formatQuantity(toBytes)}`;

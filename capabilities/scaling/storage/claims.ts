@@ -75,7 +75,7 @@ async function reconcileClaims(context: ReconcileContext): Promise<Partial<Obser
 }
 
 function mayNeedNewClaim({ cluster }: ReconcileContext, instance: ObservedInstance): boolean {
-  const { target, pod, replicas, volumeDeleted } = instance;
+  const { target, pod, replicas = 0, volumeDeleted } = instance;
   if (!target || replicas === 0) return false;
   if (isUnstarted(instance)) return true;
   if (cluster.spec.update.preflight === "none") return false;

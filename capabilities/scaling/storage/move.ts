@@ -152,7 +152,7 @@ async function deleteClaim(
   context: ReconcileContext,
   instance: ObservedInstance,
   next: VolumeState | undefined,
-): Promise<PreflightHold> {
+): Promise<Pick<VolumeState, "waitsFor" | "problem" | "storageClass">> {
   const { name, group } = instance;
   const { kube, namespace, cluster } = context;
   const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
@@ -171,7 +171,8 @@ async function deleteClaim(
   };
   const claim = await kube.get<KubeObject>(ref);
   if (claim) await kube.delete(ref, claim.metadata.uid);
-  return { waitsFor: `pod ${resourceNames.pod(name)} to be recreated` };
+  // The status no longer shows the old class, so that the plan of a revert counts this volume.
+  return { waitsFor: `pod ${resourceNames.pod(name)} to be recreated`, storageClass: undefined };
 }
 
 /** Finds a LimitRange or admission policy that would reject the new claim. */

@@ -148,6 +148,20 @@ describe("replacing a data volume", () => {
     expectStalled(cluster, `ResourceQuota disks limits ${key} to ${hard}`);
   });
 
+  test("the status drops the old class as soon as a claim is deleted", async () => {
+    const cluster = await start();
+    cluster.applySpec(onClass("fast"));
+    for (let run = 0; run < 20 && cluster.deletedBoundClaims.length === 0; run++) {
+      cluster.recreatePods();
+      await cluster.run();
+    }
+    expect(cluster.cluster().status?.volumes?.map(({ storageClass }) => storageClass)).toEqual([
+      "standard",
+      "standard",
+      undefined,
+    ]);
+  });
+
   test("a LimitRange that rejects the new claim deletes nothing", async () => {
     const cluster = await start();
     cluster.kube.dryRunCreate = () =>
