@@ -3,12 +3,13 @@
  * in a replicated table.
  */
 import { escape } from "mysql2";
-import type { DesiredDatabase } from "../../api/wire/users";
+import type { AccountHandover, DesiredDatabase } from "../../api/wire/users";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { quoteIdentifier } from "../../api/mysql/scopes";
 import type { SqlRow } from "../mysqld/session";
 import type { DeclaredStateChange } from "./change";
 import type { DeclaredResourcePlan } from "./decide";
+import { isOwnedBy } from "./ownership";
 
 /** The table is created when the first database is declared, so older clusters do not have it. */
 export const CREATE_DATABASE_OWNER_TABLE_SQL =
@@ -63,6 +64,7 @@ export function planDatabaseChanges(
   desired: DesiredDatabase,
   found: ExistingDatabases,
   owners: ReadonlySet<string>,
+  handover?: AccountHandover,
 ): DeclaredResourcePlan {
   const { owner, name, present, adopt } = desired;
   const decision = { owner, isAbsent: !present };
@@ -71,7 +73,7 @@ export function planDatabaseChanges(
   const database = found.databases.get(name);
   const recordedOwner = found.owners.get(name);
   const hasOtherOwner = recordedOwner !== undefined && recordedOwner !== owner && owners.has(recordedOwner);
-  const isOwn = recordedOwner === owner || (adopt && !hasOtherOwner);
+  const isOwn = isOwnedBy(recordedOwner, desired, handover) || (adopt && !hasOtherOwner);
   if (database !== undefined && !isOwn) {
     const why = hasOtherOwner
       ? `Database ${name} belongs to MySQLDatabase ${recordedOwner}.`

@@ -1,11 +1,12 @@
 /** Plans the changes for one declared user. */
-import type { DesiredLogin, DesiredUser } from "../../api/wire/users";
+import type { AccountHandover, DesiredLogin, DesiredUser } from "../../api/wire/users";
 import { matchesPasswordHash } from "../../api/mysql/passwordHash";
 import type { MysqlCredentials } from "../mysqld/options";
 import type { DeclaredStateChange } from "./change";
 import { planAccountUpdate, planAccountCreation, planPasswordChanges } from "./changes";
 import { quoteAccountName, type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
+import { isOwnedBy } from "./ownership";
 
 /** The plan for one resource. If it has neither `changes` nor `why`, MySQL already matches the resource. */
 export interface DeclaredResourcePlan {
@@ -25,6 +26,7 @@ export interface UserPlanContext extends DesiredAccountContext {
   readonly accounts: ReadonlyMap<string, ExistingMysqlAccount>;
   /** All declared MySQLUsers. An account that belongs to one of them cannot be adopted by another. */
   readonly owners: ReadonlySet<string>;
+  readonly handover?: AccountHandover;
   /** Returns a message if the name is reserved. */
   readonly reserved: (name: string) => string | undefined;
 }
@@ -34,7 +36,9 @@ export function planUserChanges(user: DesiredUser, context: UserPlanContext): De
   const reserved = [name, ...user.roles].flatMap((one) => context.reserved(one) ?? []);
   if (reserved.length > 0)
     return { owner, changes: [], why: reserved[0], isAbsent: !user.present, hosts: [] };
-  const own = [...context.accounts.values()].filter((one) => one.user === name && one.owner === owner);
+  const own = [...context.accounts.values()].filter(
+    (one) => one.user === name && isOwnedBy(one.owner, user, context.handover),
+  );
   return user.present ? planPresentUser(user, own, context) : planAbsentUser(user, own, context);
 }
 
@@ -67,12 +71,13 @@ function hasPasswords({ user, host, hashes }: MysqlAccountState, { accounts }: U
 
 function planAccount(
   desired: MysqlAccountState,
-  { owner, adopt }: DesiredUser,
+  user: DesiredUser,
   context: UserPlanContext,
 ): Pick<DeclaredResourcePlan, "changes" | "why"> {
+  const { owner, adopt } = user;
   const found = context.accounts.get(quoteAccountName(desired.user, desired.host));
   if (found === undefined) return { changes: planAccountCreation(desired, owner) };
-  const foreign = findOwnershipConflict(found, owner, context);
+  const foreign = findOwnershipConflict(found, user, context);
   if (foreign === undefined || (adopt && foreign.isFree))
     return { changes: planAccountUpdate(desired, found, owner) };
   return { changes: [], why: foreign.text };
@@ -103,7 +108,7 @@ function planAbsentUser(
   const { owner, name, adopt } = user;
   const others = normaliseAccountHosts(user).flatMap((host) => {
     const found = context.accounts.get(quoteAccountName(name, host));
-    const foreign = found && findOwnershipConflict(found, owner, context);
+    const foreign = found && findOwnershipConflict(found, user, context);
     return foreign ? [{ found, foreign }] : [];
   });
   const adopted = others.filter(({ foreign }) => adopt && foreign.isFree).map(({ found }) => found);
@@ -118,13 +123,13 @@ function planAbsentUser(
   };
 }
 
-/** Returns undefined if the account belongs to `owner`. `isFree` means that it can be adopted. */
+/** Returns undefined if the account belongs to `declared`. `isFree` means that it can be adopted. */
 function findOwnershipConflict(
   { user, host, owner: other }: ExistingMysqlAccount,
-  owner: string,
-  { owners }: UserPlanContext,
+  declared: DesiredUser,
+  { owners, handover }: UserPlanContext,
 ): { readonly isFree: boolean; readonly text: string } | undefined {
-  if (other === owner) return undefined;
+  if (isOwnedBy(other, declared, handover)) return undefined;
   const who = `${user}@${host}`;
   if (other !== undefined && owners.has(other))
     return { isFree: false, text: `Account ${who} belongs to MySQLUser ${other}.` };

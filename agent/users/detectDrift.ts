@@ -95,11 +95,11 @@ async function detectUserDrift(
   session: MysqlSession,
   desired: DesiredAccounts,
 ): Promise<UserDrift> {
-  const { users, policy, logins = [] } = desired;
+  const { users, policy, handover, logins = [] } = desired;
   const secrets = await server.options.secrets();
   const reserved = createReservedNameCheck(secrets);
   const owners = new Set(users.map(({ owner }) => owner));
-  const shared = { owners, roles: new Set(users.flatMap((user) => user.roles)), reserved, policy };
+  const shared = { owners, roles: new Set(users.flatMap((user) => user.roles)), reserved, policy, handover };
   const all: KeyedPlan[] = [];
   const [first, ...more] = splitIntoBatches(users, READ_BATCH_SIZE);
   const found = await readUsers(session, [...(first ?? []), ...logins], policy !== undefined);
@@ -211,7 +211,7 @@ function createReservedNameCheck(secrets: AccountSecrets): (name: string) => str
 
 async function detectDatabaseDrift(
   session: MysqlSession,
-  { databases }: DesiredAccounts,
+  { databases, handover }: DesiredAccounts,
 ): Promise<KeyedPlan[]> {
   if (databases.length === 0) return [];
   const statements = buildSelectDatabasesSql(databases.map(({ name }) => name));
@@ -223,7 +223,7 @@ async function detectDatabaseDrift(
   const found = parseDatabaseRows(rows);
   const owners = new Set(databases.map(({ owner }) => owner));
   return databases.map((one) => ({
-    ...planDatabaseChanges(one, found, owners),
+    ...planDatabaseChanges(one, found, owners, handover),
     key: `database ${one.owner}`,
   }));
 }

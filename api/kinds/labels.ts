@@ -31,6 +31,10 @@ export const ANNOTATION = {
   allow: "porpoise.dev/allow",
   quiet: "porpoise.dev/quiet",
   requestedBy: "porpoise.dev/requested-by",
+  /** On an operation, backup or restore: its original identity and outcome (api/wire/recordAnnotation.ts). */
+  record: "porpoise.dev/record",
+  /** On Secret `<c>-app`: the namespace that its host names were written for. */
+  namespace: "porpoise.dev/namespace",
   revision: "porpoise.dev/revision",
   clusterId: "porpoise.dev/cluster-id",
   /** The cluster's IDs before quorum recoveries, oldest first, separated by commas. */

@@ -119,6 +119,10 @@ const DESIRED_DATABASE = objectSchema({
 });
 export type DesiredDatabase = InferMessage<typeof DESIRED_DATABASE>;
 
+/** A resource in a namespace of `to` inherits from its namesake in any namespace that is not in `notFrom`. */
+const ACCOUNT_HANDOVER = objectSchema({ to: listSchema(nameSchema), notFrom: listSchema(nameSchema) });
+export type AccountHandover = InferMessage<typeof ACCOUNT_HANDOVER>;
+
 /** The complete desired state. Accounts and databases that it does not list are not modified. */
 export const DESIRED_ACCOUNTS_SCHEMA = objectSchema({
   clusterId: nameSchema,
@@ -126,6 +130,8 @@ export const DESIRED_ACCOUNTS_SCHEMA = objectSchema({
   revision: nameSchema,
   users: listSchema(DESIRED_USER),
   databases: listSchema(DESIRED_DATABASE),
+  /** Agents up to 0.3.0 ignore this, and require `adopt`. */
+  handover: maybe(ACCOUNT_HANDOVER),
   policy: maybe(PASSWORD_POLICY),
   /** MySQL Router may accept plain-text logins, and has to know which accounts require TLS. */
   behindRouter: trueOrAbsentSchema,

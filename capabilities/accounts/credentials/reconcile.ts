@@ -43,8 +43,12 @@ export async function reconcileCredentials(
   const newPassword = createPasswordGenerator(cluster.spec.passwords);
   const [root, app, system] = await awaitAllOrAggregateErrors([
     ensureSecret(context, resourceNames.rootSecret(name), async () => buildRootSecretValues(newPassword())),
-    ensureSecret(context, resourceNames.appSecret(name), async () =>
-      buildAppSecretValues(endpoint, { ...getInitialNames(cluster), password: newPassword() }, authority),
+    ensureSecret(
+      context,
+      resourceNames.appSecret(name),
+      async () =>
+        buildAppSecretValues(endpoint, { ...getInitialNames(cluster), password: newPassword() }, authority),
+      { [ANNOTATION.namespace]: namespace },
     ),
     // The cluster ID is also stored here, so that it survives the loss of either the MySQLCluster or this
     // Secret.
@@ -59,11 +63,22 @@ export async function reconcileCredentials(
   ]);
   const logins = await readSourceLogins(context);
   const login = buildLoginPatch(app, logins.app);
-  const own = { ...endpoint, own: [hosts.front, hosts.primary] };
+  // A Secret that was restored from another namespace must not lead applications to the original cluster.
+  const writtenFor = app.metadata.annotations?.[ANNOTATION.namespace];
+  const former = buildApplicationHosts(name, writtenFor ?? namespace, settings);
+  const annotations = writtenFor === namespace ? undefined : { [ANNOTATION.namespace]: namespace };
+  const own = {
+    ...endpoint,
+    own: [hosts.front, hosts.primary, former.front, former.primary],
+    formerReplicasHost: former.replicas,
+  };
   const addresses = buildAppSecretPatch({ ...app, data: { ...app.data, ...login } }, authority, own);
   await Promise.all([
     updateManagedSecret(context, root, { data: buildLoginPatch(root, logins.root) }),
-    updateManagedSecret(context, app, { data: (login ?? addresses) && { ...login, ...addresses } }),
+    updateManagedSecret(context, app, {
+      annotations,
+      data: (login ?? addresses) && { ...login, ...addresses },
+    }),
     updateManagedSecret(context, system, { annotations: diffIdentityAnnotations(system, context, false) }),
   ]);
   const differs = describeLoginMismatch(name, { root, app }, logins);
@@ -100,7 +115,7 @@ async function updateManagedSecret(
 function buildAppSecretPatch(
   app: Secret,
   authority: string,
-  endpoint: Pick<ApplicationAddress, "host" | "port"> & { readonly own: readonly string[] },
+  endpoint: ApplicationAddress & { readonly own: readonly string[]; readonly formerReplicasHost: string },
 ): Record<string, string> | undefined {
   const [username, password, database] = [
     decodeSecretValue(app, "username"),
@@ -113,6 +128,9 @@ function buildAppSecretPatch(
   const wanted = {
     "ca.crt": authority,
     ...(isClusterHost && { host: endpoint.host, port: String(endpoint.port) }),
+    ...(decodeSecretValue(app, "replicas-host") === endpoint.formerReplicasHost && {
+      "replicas-host": endpoint.replicasHost,
+    }),
     uri: updateUriLogin(address("uri"), login),
     "node-url": updateUriLogin(address("node-url"), login) || deriveNodeUrl(address("uri"), login),
     "jdbc-url": updateJdbcUrlLogin(address("jdbc-url"), login),

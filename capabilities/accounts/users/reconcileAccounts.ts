@@ -53,6 +53,7 @@ import {
   recordPendingAccountDrops,
   findResolvedAccountDrops,
 } from "./pendingDrops";
+import { planAccountHandover } from "./handover";
 
 export interface AccountReconcileDependencies extends AccountSyncDependencies {
   readonly kube: KubeClient;
@@ -115,7 +116,8 @@ export async function reconcileClusterAccounts(
     .filter(isUserResource)
     .map((user) => ({ user, login: prepared.get(getAccountResourceKey(user)) }));
   if (access) await ports.distributeLogins(access, accounts);
-  const syncResult = await syncAccountsWithAgent(ports, { ...request, open, prepared });
+  const handover = cluster && planAccountHandover(cluster, objects);
+  const syncResult = await syncAccountsWithAgent(ports, { ...request, open, prepared, handover });
   if ("report" in syncResult) await handleReport(ports, snapshot, syncResult.report);
   const states =
     "report" in syncResult ? indexStates(syncResult.report) : new Map<string, DeclaredObjectState>();

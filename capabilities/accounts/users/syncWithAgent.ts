@@ -1,6 +1,6 @@
 /** Sends the desired accounts and databases to the leader's agent, unless it already has that revision. */
 import type { AccountsReport } from "../../../api/wire/accountsReport";
-import type { DesiredUser } from "../../../api/wire/users";
+import type { AccountHandover, DesiredUser } from "../../../api/wire/users";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";
@@ -40,6 +40,7 @@ export interface AccountSyncRequest {
   readonly objects: readonly AccountResource[];
   readonly prepared: ReadonlyMap<string, UserSecretsResult>;
   readonly place: ClusterAccountContext | undefined;
+  readonly handover?: AccountHandover;
   readonly isPaused: boolean;
 }
 
@@ -47,7 +48,7 @@ export async function syncAccountsWithAgent(
   ports: AccountSyncDependencies,
   request: AccountSyncRequest,
 ): Promise<AccountSyncResult> {
-  const { open, place: access, isPaused } = request;
+  const { open, place: access, handover, isPaused } = request;
   const name = open[0]?.spec.cluster ?? "";
   const { leader } = access ?? {};
   if (!access || !leader)
@@ -58,6 +59,7 @@ export async function syncAccountsWithAgent(
   return sendDocument(ports, leader, {
     users,
     databases,
+    ...(handover && { handover }),
     ...(policy && { policy }),
     ...(logins && { logins }),
     ...(behindRouter && { behindRouter }),

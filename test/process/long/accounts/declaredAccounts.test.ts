@@ -79,11 +79,11 @@ const database = (name: string, more: Partial<DesiredDatabase> = {}): DesiredDat
   ...more,
 });
 
-type Objects = Partial<Pick<DesiredAccounts, "users" | "databases">>;
+type Objects = Partial<Pick<DesiredAccounts, "users" | "databases" | "handover">>;
 
 /** Declares the objects and returns the report once all of them have been reconciled. */
-async function declare({ users = [], databases = [] }: Objects): Promise<AccountsReport> {
-  const wanted = { clusterId: LAB_CLUSTER_ID, revision: String((revision += 1)), users, databases };
+async function declare({ users = [], databases = [], handover }: Objects): Promise<AccountsReport> {
+  const wanted = { clusterId: LAB_CLUSTER_ID, revision: String((revision += 1)), users, databases, handover };
   expect(leader.mysql.declare(wanted)).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.declared().isComplete, 400_000);
   return leader.mysql.declared();
@@ -128,6 +128,35 @@ async function canLogIn(username: string, password: string): Promise<boolean> {
   connection?.destroy();
   return connection !== undefined;
 }
+
+test("hands an account and a database over to their namesakes in a new namespace, and to nobody else", async () => {
+  await declare({
+    users: [user("moved", { owner: "former/moved", hosts: ["%", "10.%"] })],
+    databases: [database("moved", { owner: "former/moved" })],
+  });
+  await leader.sql("CREATE TABLE moved.orders (id INT PRIMARY KEY)");
+  const claim = async (owner: string, { notFrom = ["retail"], present = true } = {}) => {
+    const { users, databases } = await declare({
+      users: [user("moved", { owner, present, hashes: [getCachedHash("new")] })],
+      databases: [database("moved", { owner, present })],
+      handover: { to: ["retail"], notFrom },
+    });
+    return [...users, ...databases].map(({ state }) => state);
+  };
+  expect(await claim("tenant/moved")).toEqual(["refused", "refused"]);
+  expect(await claim("retail/other")).toEqual(["refused", "refused"]);
+  expect(await claim("retail/moved", { notFrom: ["former"] })).toEqual(["refused", "refused"]);
+  await claim("retail/moved", { present: false });
+  expect(await canLogIn("moved", "pw")).toBe(true);
+
+  expect(await claim("retail/moved")).toEqual(["applied", "applied"]);
+  expect([await canLogIn("moved", "new"), await canLogIn("moved", "pw")]).toEqual([true, false]);
+  expect(await leader.sql("SELECT host FROM mysql.user WHERE user = 'moved'")).toHaveLength(1);
+  expect(await leader.sql("SHOW TABLES FROM moved")).toHaveLength(1);
+  // MySQL now records the new owner, which no longer depends on the handover.
+  expect(await claim("retail/moved", { notFrom: ["former"] })).toEqual(["applied", "applied"]);
+  expect(await claim("retail/moved", { present: false })).toEqual(["absent", "absent"]);
+});
 
 test("creates a working user and database, and runs no statements when nothing has changed", async () => {
   const wanted = {
