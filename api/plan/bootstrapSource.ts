@@ -86,6 +86,7 @@ function isNewerAlternative(
 
 const isUsableFullBackup = (candidate: BackupResourceView): boolean =>
   candidate.status?.phase === "Succeeded" &&
+  candidate.status.endTime !== undefined &&
   coversAllDatabases(candidate) &&
   candidate.metadata.deletionTimestamp === undefined;
 

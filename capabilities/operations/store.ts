@@ -44,6 +44,17 @@ export const OPERATION_RECORD_KIND: RecordKindDefinition<MySQLOperation> = {
   kind: MYSQLOPERATION_KIND,
   isEnded: isOperationFinished,
   isExpired: (operation, now) => isOperationExpired(normaliseOperation(operation), now),
+  getOutcomeDetails: ({ status }) => ({ endTime: status?.completionTime }),
+  buildRecreatedStatus: ({ metadata }, { phase, message }, now) =>
+    buildFinishedOperationStatus(
+      { observedGeneration: metadata.generation },
+      {
+        phase: phase === "Succeeded" || phase === "Cancelled" ? phase : "Failed",
+        why: "Refused",
+        result: message,
+      },
+      now,
+    ),
   trim: (object) => trimToOperationSummary(object as KubeObject),
 };
 

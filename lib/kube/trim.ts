@@ -2,10 +2,12 @@
  * Reduces objects to the fields that are worth caching. User-controlled fields (annotations, labels and a
  * Secret's data) can have any size and are not needed.
  */
-import { LABEL } from "../../api/kinds/labels";
+import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import type { KubeObject, KubernetesMetadata } from "./objects";
 
 const PORPOISE_KEY = /^porpoise\.dev\//;
+/** Longer than any value that the controller writes on an operation. */
+const MAX_RECORD_ANNOTATION_LENGTH = 2_500;
 
 /** managedFields is half of an object's size and is never read. */
 export function withoutManagedFields(object: KubeObject): KubeObject {
@@ -50,11 +52,15 @@ export function trimToOperationSummary(object: KubeObject): KubeObject {
   } as KubeObject;
 }
 
-/** Keeps the identity and the fields that show a change or a deletion. */
+/** Keeps the identity, the record annotation and the fields that show a change or a deletion. */
 function trimToLifecycle(object: KubeObject): KubeObject {
   const { apiVersion, kind, metadata } = trimToObjectIdentity(object);
   const dates = pick(object.metadata, "generation", "creationTimestamp", "deletionTimestamp");
-  return { apiVersion, kind, metadata: { ...metadata, ...dates } };
+  const record = object.metadata.annotations?.[ANNOTATION.record];
+  const annotations = record !== undefined && {
+    annotations: { [ANNOTATION.record]: record.slice(0, MAX_RECORD_ANNOTATION_LENGTH) },
+  };
+  return { apiVersion, kind, metadata: { ...metadata, ...dates, ...annotations } };
 }
 
 function pickStatus(object: KubeObject, ...fields: readonly string[]): object {

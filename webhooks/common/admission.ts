@@ -1,10 +1,11 @@
 /** Admission logic that all kinds share: when the rules run, and which metadata a new object gets. */
 import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { PorpoiseResource, ClusterRef } from "../../api/kinds/object";
-import type { ValidationProblem } from "../../api/kinds/problem";
+import { createAdvice, type ValidationProblem } from "../../api/kinds/problem";
 import { toCanonicalJson } from "../../api/kinds/sortedJson";
 import { warnGitOpsConflicts } from "./fieldManagers";
 import type { AdmissionReader, UserInfo } from "./reader";
+import { hasReturnedWithoutStatus } from "../../api/wire/recordAnnotation";
 
 /** The input of a rule. `previous` is absent on creation and when the controller revalidates an object. */
 export interface AdmissionChange<T, F> {
@@ -82,7 +83,11 @@ export function createAdmissionHandlers<T extends PorpoiseResource<string, Clust
   return {
     guardsMetadata: kind.isAct,
     defaults: (object, request) => buildMetadataDefaults(object, request, kind),
-    review: async (next, previous, reader) => {
+    review: async (next, stored, reader) => {
+      const isCopy = (object: PorpoiseResource): boolean => kind.isAct && hasReturnedWithoutStatus(object);
+      if (isCopy(next)) return stored ? [] : [warnRecreatedRecord(next)];
+      // A copy skipped the rules, so an edit that would let it run is reviewed as a creation.
+      const previous = stored && isCopy(stored) ? undefined : stored;
       if (!needsSpecValidation(next, previous)) return [];
       const change = { next: next as T, ...(previous && { previous: previous as T }) };
       const facts = await kind.readFacts(change, reader);
@@ -94,6 +99,12 @@ export function createAdmissionHandlers<T extends PorpoiseResource<string, Clust
     reviewDeletion: async (object, reader) => kind.deletion?.(object as T, reader) ?? [],
   };
 }
+
+const warnRecreatedRecord = ({ kind }: PorpoiseResource): ValidationProblem =>
+  createAdvice(
+    [],
+    `This is a copy of an earlier ${kind} and will not run again. To repeat it, create one with only a name and spec.`,
+  );
 
 /**
  * An object that is being deleted is never rejected, and neither is an edit that leaves the spec unchanged (a

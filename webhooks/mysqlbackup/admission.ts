@@ -19,6 +19,7 @@ import {
   type ReferencedClusterFacts,
   type RelatedResources,
 } from "../common/cluster";
+import { isRecreatedBackup } from "../../api/wire/recordAnnotation";
 
 /** Messages are shown in this order. */
 export const BACKUP_ADMISSION_RULES: readonly AdmissionRule<MySQLBackup, BackupAdmissionFacts>[] = [
@@ -61,7 +62,7 @@ export function describeBackupDeletion(
 ): ValidationProblem[] {
   const { metadata, spec, status } = backup;
   const location = status?.location === undefined ? "" : ` at ${status.location}`;
-  if (spec.deletionPolicy !== "delete")
+  if (spec.deletionPolicy !== "delete" || isRecreatedBackup(backup))
     return [createPlanEntry([], `delete: ${metadata.name}; its data is kept${location}`)];
   const isLast = isRestorable(backup) && siblings.isComplete && !siblings.found.some(isRestorable);
   const last = `${metadata.name} is the last backup of ${formatClusterRef(backup)}. After this deletion, the cluster cannot be restored.`;

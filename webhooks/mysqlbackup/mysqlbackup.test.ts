@@ -18,7 +18,7 @@ const backup = (spec: Omit<Partial<MySQLBackupSpec>, "cluster"> = {}, name = "ni
     metadata: { name },
     ...(status && { status }),
   });
-const SUCCEEDED = { phase: "Succeeded", location: "s3://shop-mysql/nightly" };
+const SUCCEEDED = { phase: "Succeeded", path: "nightly", location: "s3://shop-mysql/nightly" };
 
 test("warns if the named store does not exist", async () => {
   expect(await getAdmissionMessages(backupAdmission, backup({ store: "main" }))).toEqual([

@@ -115,7 +115,7 @@ test.each<[string, string, MySQLBackup["spec"]]>([
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackup",
     spec,
-    status: { phase: "Succeeded" },
+    status: { phase: "Succeeded", path: "5e0c/base/1" },
     metadata: { name, namespace: "retail", uid: "x", labels },
   });
   await w.run();
@@ -198,7 +198,7 @@ describe("decideFinalBackupStep", () => {
     ["waits for an unfinished backup", [backup("a", failed(1)), backup("b")], "wait"],
     [
       "allows the deletion once any backup has succeeded",
-      [backup("a", { phase: "Succeeded" }), backup("b")],
+      [backup("a", { phase: "Succeeded", path: "5e0c/base/1" }), backup("b")],
       "let go",
     ],
     ["waits after a recent failure", [backup("a", failed(9)), backup("b", failed(90))], "wait"],

@@ -21,6 +21,7 @@ import type { FinalBackupWait } from "../../core/run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 import { isBackupFinished } from "./status";
 import { formatBackupNameTimestamp } from "./schedule";
+import { isRecreatedBackup } from "../../../api/wire/recordAnnotation";
 
 type Backup = MySQLBackup & KubeObject;
 
@@ -33,7 +34,9 @@ type FinalBackupStep =
 
 /** `attempts` are the final backups created for this cluster so far. Pure. */
 export function decideFinalBackupStep(attempts: readonly MySQLBackup[], now: Date): FinalBackupStep {
-  const present = attempts.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const present = attempts.filter(
+    (one) => one.metadata.deletionTimestamp === undefined && !isRecreatedBackup(one),
+  );
   const good = present.find(({ status }) => status?.phase === "Succeeded");
   if (good) return { do: "let go", backup: good.metadata.name };
   const open = present.find((one) => !isBackupFinished(one));

@@ -12,7 +12,8 @@ import type { RecordKindDefinition } from "../../core/records/kind";
 import type { OpenRecordIndex } from "../../core/records/openRecords";
 import type { ClusterRecordStore } from "../../core/records/store";
 import type { BackupHistoryCache } from "./historyCache";
-import { isBackupFinished, isBackupExpired } from "./status";
+import { buildRecreatedBackupStatus, isBackupFinished, isBackupExpired } from "./status";
+import { getRecordedBackupStore } from "../jobs/restoreSource";
 
 /** Repeats the admission webhook's validation of a backup against its cluster. */
 export type BackupValidator = (backup: MySQLBackup, cluster: MySQLCluster) => readonly ValidationProblem[];
@@ -36,6 +37,12 @@ export const BACKUP_RECORD_KIND: RecordKindDefinition<MySQLBackup> = {
   kind: MYSQLBACKUP_KIND,
   isEnded: isBackupFinished,
   isExpired: (backup, now) => backup.metadata.deletionTimestamp === undefined && isBackupExpired(backup, now),
+  getOutcomeDetails: (backup) => {
+    const { endTime, path, snapshot } = backup.status ?? {};
+    const store = getRecordedBackupStore(backup).name;
+    return { endTime, ...(path !== undefined && { data: { store, path, snapshot } }) };
+  },
+  buildRecreatedStatus: buildRecreatedBackupStatus,
   trim: (object) => trimBackup(object as MySQLBackup),
 };
 

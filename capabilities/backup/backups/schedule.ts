@@ -17,6 +17,7 @@ import { formatRfc3339 } from "../../../lib/kube/time";
 import type { CronSchedule } from "../../../api/kinds/cronSchedule";
 import type { RequiredBackupCheck } from "./kind";
 import { isBackupInProgress, isBackupFinished, isBackupPinned } from "./status";
+import { isRecreatedBackup } from "../../../api/wire/recordAnnotation";
 
 /** A run that cannot start within this time is skipped. */
 const DEFAULT_START_DEADLINE = "2m";
@@ -140,7 +141,9 @@ export function selectBackupsToPrune(
   now: Date,
   isNeeded: RequiredBackupCheck = () => false,
 ): readonly MySQLBackup[] {
-  const present = backups.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const present = backups.filter(
+    (one) => one.metadata.deletionTimestamp === undefined && !isRecreatedBackup(one),
+  );
   const good = present.filter(({ status }) => status?.phase === "Succeeded");
   const { for: age, ...rules } = spec.keep ?? {};
   const keep: BackupRetentionPolicy = { ...rules, ...(age !== undefined && { forMs: parseDurationMs(age) }) };

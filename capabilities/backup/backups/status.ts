@@ -168,6 +168,28 @@ export function buildSucceededBackupStatus(
 const describeFallback = ({ noSnapshot }: MySQLBackupStatus): string =>
   noSnapshot === undefined ? "" : ` Used method clone instead of snapshot: ${noSnapshot}`;
 
+/**
+ * The status has no path, store or end time, so the backup neither deletes data nor affects Recoverable. The
+ * original object may still own the data, and the outcome comes from an annotation that users can write.
+ */
+export function buildRecreatedBackupStatus(
+  { metadata }: MySQLBackup,
+  { phase, message }: { readonly phase: string; readonly message: string },
+  now: Date,
+): MySQLBackupStatus {
+  const isDone = phase === "Succeeded";
+  return {
+    phase: isDone ? "Succeeded" : "Failed",
+    observedGeneration: metadata.generation,
+    conditions: buildFinalConditions(
+      {},
+      isDone ? [HEALTHY_REASON, HEALTHY_REASON] : ["NotDone", "Refused"],
+      message,
+      now,
+    ),
+  };
+}
+
 export function buildFailedBackupStatus(
   backup: MySQLBackup,
   { why, message }: { readonly why: BackupFailureReason; readonly message: string },

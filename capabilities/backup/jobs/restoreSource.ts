@@ -7,6 +7,7 @@ import type { KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { resolveBackupStore, type ResolvedBackupStore } from "./stores";
 import { findReadyVolumeSnapshot, type ReadyVolumeSnapshot } from "./snapshots";
+import { isRecreatedBackup, readRecordAnnotation } from "../../../api/wire/recordAnnotation";
 
 /** Returns the named entry of spec.backup.stores, or the first entry if no name is given. */
 export function findClusterBackupStore(
@@ -60,7 +61,7 @@ export async function resolveRestoreSource(
 ): Promise<RestoreSourceLookup> {
   const { namespace } = cluster.metadata;
   if (backup !== undefined)
-    return resolveFromBackupObject(kube, { namespace: asking, name: backup }, namespace);
+    return resolveFromBackupObject(kube, { namespace: asking, name: backup }, cluster);
   const named = findClusterBackupStore(cluster, store);
   const place = "waitsFor" in named ? named : await resolveBackupStore(kube, named, namespace);
   return "waitsFor" in place ? place : { place, path };
@@ -69,8 +70,9 @@ export async function resolveRestoreSource(
 async function resolveFromBackupObject(
   kube: Pick<KubeClient, "get">,
   named: { readonly namespace: string; readonly name: string },
-  home: string,
+  cluster: DefaultedCluster,
 ): Promise<RestoreSourceLookup> {
+  const home = cluster.metadata.namespace;
   const { name } = named;
   const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, ...named };
   const backup = await kube.get<MySQLBackup & KubeObject>(ref);
@@ -81,16 +83,28 @@ async function resolveFromBackupObject(
     return {
       failure: `MySQLBackup ${name} belongs to a cluster in namespace ${clusterNamespace}. Specify its store and path instead.`,
     };
-  const { phase, path: own } = backup.status ?? {};
+  const phase = backup.status?.phase;
   if (phase === "Failed")
     return { failure: `MySQLBackup ${name} failed and cannot be restored. Choose another backup.` };
-  if (phase !== "Succeeded" || own === undefined)
+  if (phase !== "Succeeded")
     return { waitsFor: `MySQLBackup ${name} to succeed`, reason: "BackupInProgress" };
-  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), home);
+  const { store, path: own, snapshot: taken } = locateBackupData(backup, cluster);
+  if (own === undefined)
+    return {
+      failure: `MySQLBackup ${name} does not record where its data is. Specify its store and path instead.`,
+    };
+  const place = "waitsFor" in store ? store : await resolveBackupStore(kube, store, home);
   if ("waitsFor" in place) return place;
-  const taken = backup.status?.snapshot;
   if (taken === undefined)
     return { place, path: own, ...(!coversAllDatabases(backup) && { isPartial: true }) };
   const snapshot = await findReadyVolumeSnapshot(kube, home, taken);
   return "waitsFor" in snapshot ? snapshot : { place, path: own, snapshot };
+}
+
+/** An annotation cannot be trusted to define a store, so a re-created backup only names one of the cluster's. */
+function locateBackupData(backup: MySQLBackup, cluster: DefaultedCluster) {
+  const data = isRecreatedBackup(backup) ? readRecordAnnotation(backup)?.outcome?.data : undefined;
+  const { path, snapshot } = data ?? backup.status ?? {};
+  const store = data ? findClusterBackupStore(cluster, data.store) : getRecordedBackupStore(backup);
+  return { store, path, snapshot };
 }

@@ -10,6 +10,7 @@ import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
 import type { RecordKindDefinition } from "../../core/records/kind";
 import type { OpenRecordIndex } from "../../core/records/openRecords";
 import type { ClusterRecordStore } from "../../core/records/store";
+import { buildFinishedRestoreStatus } from "./status";
 
 /** Repeats the admission webhook's validation of a restore against its cluster. */
 export type RestoreValidator = (restore: MySQLRestore, cluster: MySQLCluster) => readonly ValidationProblem[];
@@ -28,6 +29,13 @@ export const RESTORE_RECORD_KIND: RecordKindDefinition<MySQLRestore> = {
   kind: MYSQLRESTORE_KIND,
   isEnded: ({ status }) => FINAL_PHASES.includes(status?.phase ?? ""),
   isHeld: isRestoreAwaitingCleanup,
+  getOutcomeDetails: ({ status }) => ({ endTime: status?.endTime }),
+  buildRecreatedStatus: (restore, { phase, message }, now) =>
+    buildFinishedRestoreStatus(
+      restore,
+      { phase: phase === "Accepted" || phase === "Reverted" ? phase : "Failed", why: "Refused", message },
+      now,
+    ),
   trim: (object) => withoutThirdPartyMetadata(object as MySQLRestore),
 };
 

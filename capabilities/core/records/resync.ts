@@ -10,8 +10,10 @@ import type { OpenRecordIndex } from "./openRecords";
 import type { ClusterRecordStore } from "./store";
 import type { KubeClient } from "../../../lib/kube/port";
 import { getErrorMessage } from "../../../lib/errorMessage";
+import { ensureRecordAnnotation, needsRecordAnnotation } from "./recreated";
 
 const MAX_EXPIRED_PER_RESYNC = 100;
+const MAX_ANNOTATED_PER_RESYNC = 50;
 const MAX_REJECTED_PER_RESYNC = 20;
 
 export interface RecordResyncOptions<R extends ClusterRecordResource> {
@@ -51,6 +53,18 @@ export async function resyncRecords<R extends ClusterRecordResource & KubeObject
     async (seen) => {
       const found = await confirmNamespaceDenial({ ...store, open }, seen);
       if (found) await options.refuse(found.store, found.record, found.problem);
+    },
+  );
+  // These records finished under an earlier release, or their annotation could not be written.
+  const outdated = all.filter(
+    (record) => open.kind.isEnded(record) && needsRecordAnnotation(open.kind, record),
+  );
+  await processIndependently(
+    store,
+    takeRoundRobinByNamespace(outdated, MAX_ANNOTATED_PER_RESYNC),
+    async (seen) => {
+      const record = await kube.get<R>(toObjectRef(seen));
+      if (record) await ensureRecordAnnotation(kube, open.kind, record);
     },
   );
   return keys;

@@ -22,6 +22,8 @@ import {
   type NamespacedRecordName,
 } from "./openRecords";
 import type { KubeClient } from "../../../lib/kube/port";
+import { hasReturnedWithoutStatus } from "../../../api/wire/recordAnnotation";
+import { buildRecreatedRecordStatus, ensureRecordAnnotation } from "./recreated";
 
 /** Access to one cluster's records of one kind. */
 export interface ClusterRecordStore<R extends ClusterRecordResource> {
@@ -69,17 +71,20 @@ export function getRecordStoreFromContext<R extends ClusterRecordResource>(
 
 /**
  * Reads the cluster's open records from the API server, oldest first. A Running phase does not bypass the
- * namespace check, because anyone who can write a status could claim it.
+ * namespace check, because anyone who can write a status could claim it. A record that was re-created from a
+ * copy is finished here, so that no reconciler ever sees it.
  */
-export async function readOpenRecords<R extends ClusterRecordResource>({
-  kube,
-  open,
-  cluster,
-  isAdmitted,
-}: Omit<ClusterRecordStore<R>, "now">): Promise<readonly R[]> {
+export async function readOpenRecords<R extends ClusterRecordResource>(
+  store: ClusterRecordStore<R>,
+): Promise<readonly R[]> {
+  const { kube, open, cluster, isAdmitted, now } = store;
   const read = async (name: NamespacedRecordName): Promise<R[]> => {
     const stored = await kube.get<R & KubeObject>({ apiVersion: API_VERSION, kind: open.kind.kind, ...name });
-    if (stored && isRecordOpen(open.kind, stored) && getRecordClusterKey(stored) === cluster) return [stored];
+    if (stored && isRecordOpen(open.kind, stored) && getRecordClusterKey(stored) === cluster) {
+      if (stored.metadata.deletionTimestamp !== undefined || !hasReturnedWithoutStatus(stored))
+        return [stored];
+      await writeRecordStatus<R>(store, stored, buildRecreatedRecordStatus<R>(open.kind, stored, now));
+    }
     open.forget(cluster, name);
     return [];
   };
@@ -109,7 +114,8 @@ export async function writeRecordStatus<R extends ClusterRecordResource>(
   const stored = await kube.patchStatus(toObjectRef(record), patch, record.metadata.resourceVersion);
   const written = { ...withResourceVersion(record, stored), status };
   open.update(written); // Keeps a running record within the per-reconcile limit.
-  return written;
+  // The status is stored, so the caller must continue. The next status write or the resync retries a failure.
+  return ensureRecordAnnotation<R>(kube, open.kind, written).catch(() => written);
 }
 
 const withResourceVersion = <R extends ClusterRecordResource>(

@@ -4,6 +4,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
 import { hasGtid, parseGtidSet } from "../../../api/mysql/gtid";
 import { CLI_EXIT_CODES, CliError } from "../framework/errors";
+import { isRecreatedBackup } from "../../../api/wire/recordAnnotation";
 
 /** The point up to which binary logs are replayed. If undefined, none are replayed. */
 export type PointInTimeTarget = MySQLRestoreSpec["to"];
@@ -22,7 +23,7 @@ export function selectBaseBackup(
     .filter(
       (one) => one.spec.cluster === name && one.status?.phase === "Succeeded" && coversAllDatabases(one),
     )
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .filter((one) => one.metadata.deletionTimestamp === undefined && !isRecreatedBackup(one))
     .sort((a, b) => getEndTimeMs(b) - getEndTimeMs(a));
   if (successful.length === 0)
     throw new CliError(

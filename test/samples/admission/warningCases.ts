@@ -2,7 +2,7 @@
 import { NON_EXPANDABLE_STORAGE_CLASS } from "./webhookCases";
 import { clusterFixture, resourceFixture, healthyClusterFixture, type AdmissionCase } from "./fixtures";
 
-const SUCCEEDED_BACKUP_STATUS = { phase: "Succeeded", location: "s3://shop-mysql/nightly" };
+const SUCCEEDED_BACKUP_STATUS = { phase: "Succeeded", path: "nightly", location: "s3://shop-mysql/nightly" };
 
 /** The warning is expected whether or not the request is accepted. */
 export const ADMISSION_WARNING_CASES: readonly AdmissionCase[] = [
