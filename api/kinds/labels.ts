@@ -28,6 +28,8 @@ export const LABEL = {
 } as const;
 
 export const ANNOTATION = {
+  /** On a MySQLCluster: admission accepts memory limits down to this one, which the cluster has had before. */
+  allowedMemoryLimit: "porpoise.dev/allowed-memory-limit",
   allow: "porpoise.dev/allow",
   quiet: "porpoise.dev/quiet",
   requestedBy: "porpoise.dev/requested-by",

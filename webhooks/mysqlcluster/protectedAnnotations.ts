@@ -6,6 +6,7 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { signApprovals } from "../../api/wire/signedApprovals";
 import type { AdmissionReader, UserInfo } from "../common/reader";
+import { findAllowedMemoryLimit } from "./memoryLimit";
 
 /** These decide which of two clusters may write. */
 const SITE_ROLE = [ANNOTATION.deposed, ANNOTATION.tookOver, ANNOTATION.writerEpoch];
@@ -41,6 +42,8 @@ export async function protectAnnotations(
     const stored = previous?.metadata.annotations?.[key];
     if (stored !== undefined) annotations[key] ??= stored;
   }
+  const memoryLimit = findAllowedMemoryLimit(next, previous);
+  if (memoryLimit !== undefined) annotations[ANNOTATION.allowedMemoryLimit] = memoryLimit;
   // Only the author of a reference can approve it: an administrator who edits a label has approved nothing.
   // The schema has not been checked yet, so the spec may be missing.
   const approvals: AccessApproval[] = [];

@@ -12,6 +12,7 @@ import { warnEphemeralStorage, validateEmptyDir } from "./emptyDir";
 import { warnUnencryptedBackups, warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
 import { validateGroupReplication } from "./groupReplication";
 import { warnStatementLogging, validateLogOptionConflicts } from "./logs";
+import { validateMemoryLimits } from "./memoryLimit";
 import { validateMonitoring } from "./monitoring";
 import { describeClusterChange } from "./plan";
 import { warnShortGracePeriod, validatePodSettings } from "./pod";
@@ -133,6 +134,7 @@ export function reviewClusterChange(
   const found = specChanged ? validateCluster(next, previous, facts) : [];
   const always = () => validateCluster(next, undefined, facts);
   const problems = dropErrorsForRevertedFields(found, { always, ...(previous && { previous }) });
+  if (specChanged) problems.push(...validateMemoryLimits({ next, previous, facts }));
   if (problems.some(({ severity }) => severity === "error")) return problems;
   return [...problems, ...describeClusterChange({ next, previous, facts })];
 }
