@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 
 /** Runs `script` in a child process that has a `log` variable, and returns the logged messages. */
 async function captureLogMessages(script: string): Promise<string[]> {
-  const setup = `const log = require(${JSON.stringify(join(__dirname, "log.ts"))}).createLog({ level: "info", instance: "x" })`;
+  const setup = `const log = require(${JSON.stringify(join(__dirname, "log.ts"))}).createAgentLogger({ level: "info", instance: "x" })`;
   const { stdout } = await promisify(execFile)(process.execPath, [
     "--require",
     "tsx/cjs",

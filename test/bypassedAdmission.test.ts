@@ -23,7 +23,7 @@ test("a new cluster with an invalid spec is Stalled with the admission error and
   const stalled = world.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
   expect(stalled.message).toContain("spec.logs.resources");
-  expect(stalled.message).toContain("not needed");
+  expect(stalled.message).toContain("has no effect");
   expect(world.cluster().status?.phase).toBe("Failed");
   expect(world.events("Refused")).toEqual([stalled.message]);
   expect([...world.kube.objects.keys()].filter((key) => !/^(MySQLCluster|Event) /.test(key))).toEqual([]);
@@ -78,13 +78,13 @@ describe("a change that bypassed admission is validated against the existing res
       "a patch downgrade",
       { version: "9.7.4" },
       { version: "9.7.3" },
-      "spec.version: cannot go back; got 9.7.4 -> 9.7.3",
+      "spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3",
     ],
     [
       "a patch version without an image",
       {},
       { version: "9.7.99" },
-      "spec.version: not known; got 9.7.99. Known: 9.7, 9.7.4.",
+      "spec.version: is not a supported MySQL version; got 9.7.99. Supported versions: 9.7, 9.7.4.",
     ],
     [
       "a pool's volume",
@@ -96,13 +96,13 @@ describe("a change that bypassed admission is validated against the existing res
       "setting lower_case_table_names",
       {},
       { config: { lower_case_table_names: 1 } },
-      "spec.config.lower_case_table_names: fixed",
+      "spec.config.lower_case_table_names: cannot be changed after creation",
     ],
     [
       "removing lower_case_table_names",
       { config: { lower_case_table_names: "1" } },
       {},
-      "spec.config.lower_case_table_names: fixed",
+      "spec.config.lower_case_table_names: cannot be changed after creation",
     ],
   ];
   const untouched = () =>
@@ -172,7 +172,7 @@ describe("a change that bypassed admission is validated against the existing res
     const allowed = { metadata: { annotations: { "porpoise.dev/allow": "downgrade" } } };
     await world.kube.patch({ ...world.cluster(), name: "shop", namespace: "retail" }, allowed);
     await world.run();
-    expect(world.condition("Stalled").message).toBe("spec.version: not known; got 9.7.3. Known: 9.7, 9.7.4.");
+    expect(world.condition("Stalled").message).toBe("spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.");
     world.applySpec({ version: "9.7.3", image: "corp/mysql:9.7.3" });
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");

@@ -13,6 +13,8 @@ const keysIn = (text: string): readonly string[] => [...text.matchAll(KEY)].map(
 const sources = FOLDERS.flatMap((folder) =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
+    // These scripts label container images, not Kubernetes objects.
+    .filter((path) => !join(folder, path).startsWith("scripts/images/"))
     .map((path) => readFileSync(join(ROOT, folder, path), "utf8")),
 );
 const page = readFileSync(join(ROOT, "docs/labels.md"), "utf8");

@@ -14,7 +14,7 @@ test("the proxy check reports writers on a replica and connections that hang", (
     findMisroutedConnections({ announced: { a: 3, b: 2 }, read: { [CONNECTION_HUNG]: 4 } }, "a"),
   ).toEqual([
     "2 connections of port 3309 are on b, and the primary is a",
-    "4 connections of port 3307 get no answer, and are not cut",
+    "4 connections of port 3307 are still open but get no response",
   ]);
 });
 

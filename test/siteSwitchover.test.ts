@@ -109,7 +109,7 @@ test("refuses a switchover to a replica that has transactions which the writer h
   a.log.delete(lost);
   expect(await switchOverSites(a, { leader: b, clusterId: b.id })).toEqual({
     is: "putBack",
-    reason: expect.stringContaining(`has 1 transactions that its source has lost (${lost})`),
+    reason: expect.stringContaining(`has 1 transaction that its source has lost (${lost})`),
   });
   expect([a.acceptsWrites, b.acceptsWrites]).toEqual([true, false]);
 });

@@ -77,5 +77,5 @@ test("an idle watch is reopened from the same resource version", async () => {
 test("a watch reports a server that accepts the connection but never responds", async () => {
   answers = false;
   const { failed } = await watched(2 * SILENCE_MS);
-  expect(failed[0]).toMatch(/^watch Pod: no answer for /);
+  expect(failed[0]).toMatch(/^watch Pod: no response within /);
 });

@@ -160,7 +160,7 @@ test("never forwards a member, which would replicate from an unexpected source",
 
 test("stops forwarding in time if there is no new primary or mysqld keeps its port", async () => {
   const { port, former, forward } = await createFixture();
-  const none = { leadsTo: () => Promise.resolve([FORMER]), successorMs: 100 };
+  const none = { readPrimaryAddresses: () => Promise.resolve([FORMER]), successorMs: 100 };
   expect(await forward({ lateMs: 50 })).toBe(0);
   former.close();
   const forwarded = forward(none);

@@ -293,13 +293,13 @@ test("a group keeps a single primary for as long as it replicates from another s
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const { port } = members[0];
   const site = { phase: "follows", epoch: 0 };
-  const { observeGroup: look, snapshot } = port as GroupMysqldPort;
+  const { observeGroup, snapshot } = port as GroupMysqldPort;
   let polls = 0;
   Object.assign(port, {
     snapshot: () => ({ ...snapshot(), site }),
-    look(...args: Parameters<typeof look>) {
+    observeGroup(...args: Parameters<typeof observeGroup>) {
       polls += 1;
-      return look(...args);
+      return observeGroup(...args);
     },
   });
   intent = { ...intent, initialised: true, writers: "all" };

@@ -71,7 +71,7 @@ test.each([
     waitUntilExited: () => Promise.resolve(),
     options: { paths: {}, host: {} },
     userConfig: fail,
-    keyring: { logKeys: fail },
+    keyring: { loadBinlogKeys: fail },
   });
   const event = await new Promise((resolve) =>
     new MysqldActionRunner(server, {} as PrimaryHealthMonitor, resolve).start(0, { verb } as MysqldAction),

@@ -113,7 +113,7 @@ test("falls back to cloning when the restore Job has not started after 15 minute
   expect(set().spec?.replicas).toBe(0);
   w.nowMs += 20_000;
   await w.run();
-  expect(w.events("CloneFailed")[0]).toMatch("It has not begun in time: it waited for its pod to start");
+  expect(w.events("CloneFailed")[0]).toMatch(/timed out before starting, while waiting for pod \S+ to start/);
 });
 
 test("finishes the restore and starts the pod even if the operation is deleted", async () => {

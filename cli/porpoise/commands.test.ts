@@ -90,7 +90,7 @@ test("install --dry-run prints the manifests for the flags and environment witho
 
 test.each([
   [["upgrade"], 'Porpoise is not installed in this Kubernetes cluster; run "porpoise install"', 4],
-  [["install", "--webhook-port=80"], "--webhook-port (PORPOISE_WEBHOOK_PORT): a port from 1024", 2],
+  [["install", "--webhook-port=80"], "--webhook-port (PORPOISE_WEBHOOK_PORT): must be a port from 1024", 2],
   [["install", "-n", "retail"], "install does not accept -n or -A", 2],
   [["install", "--namespaces=nowhere"], "namespace nowhere does not exist", 1],
   [["instal"], "did you mean install?", 2],

@@ -263,8 +263,8 @@ describe("a running cluster", () => {
   });
 
   test.each([
-    ["deletes an instance's unlabelled data volume", undefined, 1, "goes with it"],
-    ["keeps another cluster's volume and reports that", "other", 0, "stays"],
+    ["deletes an instance's unlabelled data volume", undefined, 1, "is deleted"],
+    ["keeps another cluster's volume and reports that", "other", 0, "is retained"],
   ])("with scaleIn: delete, %s", async (_, owner, gone, said) => {
     await world.createReadyCluster();
     world.kube.put(foreign("PersistentVolumeClaim", "data-shop-2-0", owner));

@@ -138,7 +138,7 @@ test("logs one line per decision, nothing for a no-op reconcile, and the failing
   expect(lines.at(1)).toMatchObject({ level: "warn", details: { reason: "Refused" } });
   expect(lines.at(2)).toMatchObject({
     level: "warn",
-    message: "reconcile failed; comes again",
+    message: "failed to reconcile the cluster; retrying",
     details: { cluster: "retail/shop", concerns: ["config"], failures: 1 },
   });
   const exposed = await metrics.registry.metrics();

@@ -61,7 +61,7 @@ describe("operations", () => {
     expect(err.trim().split("\n")).toEqual([
       "context test",
       "Queued",
-      "Running 1/2: open: Waits for another to lead.",
+      "Running 1/2: Opening the new primary for writes: Waiting for a new primary.",
     ]);
     expect(out).toBe("shop-0 -> shop-2 in term 2; open 0.21 s after the election began.\n");
     expect(code).toBe(0);
@@ -70,15 +70,15 @@ describe("operations", () => {
   test("restart names the instance that is being restarted", async () => {
     steps = [nothing, nothing, nothing, () => world.electPrimary("shop-1", 2)];
     const { out, err, code } = await person.runCommand("restart", "shop");
-    expect(err).toMatch(/^Running 0\/4: restart shop-2/m);
-    expect(err).toMatch(/^Running 1\/4: restart shop-1/m);
+    expect(err).toMatch(/^Running 0\/4: Restarting shop-2/m);
+    expect(err).toMatch(/^Running 1\/4: Restarting shop-1/m);
     expect([out, code]).toEqual(["Restarted shop-2, shop-1, shop-0.\n", 0]);
   });
 
   test("stop fails with the controller's message if it is cancelled", async () => {
     steps = [nothing, nothing, () => world.cancel(world.kube.all("MySQLOperation")[0]?.metadata.name ?? "")];
     const { err, code } = await person.runCommand("stop", "shop");
-    expect(err).toMatch(/^Running 1\/2: pods go: Waits for shop-0/m);
+    expect(err).toMatch(/^Running 1\/2: Stopping the instances: Waiting for shop-0/m);
     expect(err).toMatch(/^error: .*ancelled/m);
     expect(code).toBe(1);
     expect(world.cluster().spec.stopped).toBe(false);
@@ -163,6 +163,6 @@ test("an in-place restore prints each step once and reports the Job's error", as
   };
   const { err, code } = await person.runCommand("restore", "shop", "--yes");
   expect(err.match(/fetching/g)).toHaveLength(1);
-  expect(err).toContain("error: The data were not prepared: x needs 3 GiB, and the volume has 1 GiB free.");
+  expect(err).toContain("error: Failed to prepare the restored data: x needs 3 GiB, and the volume has 1 GiB free.");
   expect(code).toBe(1);
 });

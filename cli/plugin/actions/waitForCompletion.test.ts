@@ -41,7 +41,7 @@ test("without a terminal, the result goes to stdout and each step once to stderr
   expect(err.split("\n")).toEqual([
     "context test",
     "Queued",
-    "Running 0/2: hand over: a transaction of 12 s",
+    "Running 0/2: Switching over: a transaction of 12 s",
     "Running 1/2: await writes",
     "",
   ]);
