@@ -2907,11 +2907,16 @@ spec:
                         properties:
                           free: { type: string, maxLength: 20, description: "Free space, such as 8Gi." }
                           total: { type: string, maxLength: 20, description: "Size, such as 10Gi." }
+                      restartingSince:
+                        type: string
+                        format: date-time
+                        description: Start of a planned restart. Absent once the member is healthy again.
                       lastEnd:
                         type: object
                         description: The last unexpected exit of mysqld.
                         properties:
                           at: { type: string, maxLength: 40, description: "Time at which the exit occurred or was detected." }
+                          reason: { type: string, maxLength: 64, description: "OutOfMemory after an OOM kill. Otherwise absent." }
                           how:
                             {
                               type: string,
@@ -3023,6 +3028,10 @@ spec:
                     root: { type: string, maxLength: 253, description: "Secret with the root credentials." }
                     ca:
                       { type: string, maxLength: 253, description: "Secret with the CA certificate that clients should trust." }
+                unavailableSince:
+                  type: string
+                  format: date-time
+                  description: Time at which the controller first saw that the cluster has no primary. Absent while it has one.
                 lastFailover:
                   type: object
                   description: The most recent failover or switchover.
@@ -3035,8 +3044,11 @@ spec:
                       {
                         type: string,
                         maxLength: 16,
-                        description: "Time from the start of the election until the new primary accepted writes, such as 640ms.",
+                        description: "Time for which no primary accepted writes, such as 640ms.",
                       }
+                    outageIsMinimum:
+                      type: boolean
+                      description: True if the start of the outage was not observed, so that it may have been longer.
                     discarded:
                       {
                         type: string,

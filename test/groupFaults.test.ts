@@ -193,3 +193,7 @@ test("a multi-primary group routes clients to one writer by default", () => {
   const group = getCrdSchema(crd).properties?.["spec"]?.properties?.["group"];
   expect(group?.properties?.["writers"]?.default).toBe("one");
 });
+
+test("a member from before a restore is not described as removed", () => {
+  expect(reasonOf(next(out(A, 9), [], { members: [] }))).toContain("has to clone the new data");
+});

@@ -21,6 +21,12 @@ export interface GroupDecisionInput {
   readonly expelled?: boolean;
 }
 
+/** The group from before a restore or a recovery has no desired members (groupTopology/desiredState.ts). */
+const explainExclusion = ({ members }: DesiredGroupState): string =>
+  members.length === 0
+    ? "the cluster was restored or recovered, and this instance has to clone the new data"
+    : "the instance was removed from the cluster";
+
 export function decideGroupAction(input: GroupDecisionInput): GroupAction {
   const { self, wanted } = input;
   if (wanted === undefined)
@@ -32,7 +38,7 @@ export function decideGroupAction(input: GroupDecisionInput): GroupAction {
       return buildWaitAction("joining the group");
     case "in":
       if (!isDesiredMember(self, wanted))
-        return { do: "leave", reason: "leaving the group because the instance was removed from the cluster" };
+        return { do: "leave", reason: `leaving the group because ${explainExclusion(wanted)}` };
       if (wanted.stopped) return { do: "close", reason: "the cluster is stopped" };
       return isNextToRejoin(input, wanted)
         ? { do: "leave", reason: "leaving the group to rejoin with the new replication password" }
@@ -41,7 +47,7 @@ export function decideGroupAction(input: GroupDecisionInput): GroupAction {
       return leaveOrWait(input, wanted);
     case "out":
       if (!isDesiredMember(self, wanted))
-        return buildWaitAction("not in a group because the instance was removed from the cluster");
+        return buildWaitAction(`not in a group because ${explainExclusion(wanted)}`);
       return wanted.stopped
         ? buildWaitAction("not bootstrapping the group because the cluster is stopped")
         : joinOrBootstrap(input, wanted);

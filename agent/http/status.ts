@@ -76,6 +76,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     errant: report.errant,
     quorum: report.quorum,
     lastFailover: lastFailover(history),
+    lastWritable: history.lastWritable,
     discarded: history.discarded,
     disk: input.disk,
     lastEnd: snapshot.lastEnd,

@@ -9,7 +9,12 @@ import { listChangedMysqlOptions, readLastGoodConfig } from "./lastGoodOptions";
 import { KeyringUnavailableError } from "../../lib/keyring/sealed";
 import type { MysqldServer } from "./server";
 import { buildFirstBootSql } from "./sql";
-import { MysqldExitedEarlyError, startMysqldAndLogIn, buildMysqldExitError } from "./serve";
+import {
+  MysqldExitedEarlyError,
+  MysqldOutOfMemoryError,
+  startMysqldAndLogIn,
+  buildMysqldExitError,
+} from "./serve";
 import {
   abortMysqldStartup,
   completeMysqldStartup,
@@ -56,8 +61,10 @@ export async function bootMysqld(server: MysqldServer): Promise<void> {
   }
 }
 
-export const classifyMysqldStartError = (error: unknown): MysqldServer["startErrorReason"] =>
-  error instanceof KeyringUnavailableError ? "KeyringUnavailable" : undefined;
+export function classifyMysqldStartError(error: unknown): MysqldServer["startErrorReason"] {
+  if (error instanceof MysqldOutOfMemoryError) return "OutOfMemory";
+  return error instanceof KeyringUnavailableError ? "KeyringUnavailable" : undefined;
+}
 
 async function bootWithFallback(server: MysqldServer): Promise<void> {
   const { datadir } = server.options.paths;

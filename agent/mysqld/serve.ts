@@ -5,7 +5,7 @@ import { unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { sleep } from "../sleep";
-import { summariseStartFailure } from "../../api/wire/startFailure";
+import { OUT_OF_MEMORY_EXIT, summariseStartFailure } from "../../api/wire/startFailure";
 import { SYSTEM_TIME_ZONE_FLAG, DISABLE_NATIVE_AIO_FLAG } from "./config";
 import { buildPolicyExemptionSql } from "./accountPolicies";
 import { readLastGoodConfig } from "./lastGoodOptions";
@@ -36,6 +36,8 @@ const AIO_EXHAUSTED = /io_setup\(\) failed|AIO sub-system/;
 
 /** mysqld exited unexpectedly before the agent could log in. */
 export class MysqldExitedEarlyError extends Error {}
+
+export class MysqldOutOfMemoryError extends MysqldExitedEarlyError {}
 
 /**
  * Loading a dump of all databases while ignoring errors replaces MySQL's grant tables, after which mysqld
@@ -150,6 +152,8 @@ export async function buildMysqldExitError(server: MysqldServer, summary: string
   await sleep(LOG_READ_DELAY_MS);
   const { lastExit, complaints = [] } = await server.readProcessState();
   if (lastExit?.wanted === true) return new Error(`${summary}: it was killed`);
+  if (server.oomKills.isOomKill(lastExit))
+    return new MysqldOutOfMemoryError(`${summary}: it ${OUT_OF_MEMORY_EXIT.how}`);
   const exitStatus = lastExit?.signal ?? `exit code ${lastExit?.code}`;
   return new MysqldExitedEarlyError(
     `${summary}: ${summariseStartFailure(complaints) ?? `${exitStatus}; see the pod's log for details`}`,

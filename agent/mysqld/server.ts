@@ -9,9 +9,10 @@ import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
 import { AuditExcludedLogins } from "./auditExclusions";
 import { renderMyCnf, getMysqldTmpdir } from "./config";
 import { filterUserMyCnf } from "./filterUserConfig";
-import type { TablespaceEncryption } from "../../api/wire/memberStatus";
+import type { MemberStatus, TablespaceEncryption } from "../../api/wire/memberStatus";
 import { SwitchoverLoginHold } from "./heldLogins";
 import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./ownConnections";
+import { OomKillDetector } from "./oomKills";
 import { MysqlConnectionKiller } from "./kills";
 import { KeyringManager } from "../../lib/keyring/manager";
 import { buildEncryptionOptions } from "../../lib/keyring/options";
@@ -44,6 +45,7 @@ export class MysqldServer {
   readonly supervisor: SupervisorClient;
   /** Defined only on an encrypted member. */
   readonly keyring: KeyringManager | undefined;
+  readonly oomKills = new OomKillDetector();
   readonly borrowed = new AuditExcludedLogins();
   readonly logins = new SwitchoverLoginHold(() => this.session("open"));
   /**
@@ -78,8 +80,8 @@ export class MysqldServer {
   isStartupComplete = false;
   /** Why a startup step failed. It stays set until a startup succeeds. */
   startupFailure: string | undefined;
-  /** Set if the last attempt to start mysqld failed because the keyring could not be read. */
-  startErrorReason: "KeyringUnavailable" | undefined;
+  /** Why the last attempt to start mysqld failed, if the cause has its own remedy. */
+  startErrorReason: "KeyringUnavailable" | "OutOfMemory" | undefined;
   /** The last observation on an encrypted member (tablespaces.ts). */
   tablespaces: TablespaceEncryption | undefined;
   /** The first statement that MySQL rejected when the data were last encrypted, and its error. */
@@ -89,7 +91,7 @@ export class MysqldServer {
   /** The reserved names found in the Secrets when this member was last primary. They are not provisioned. */
   reservedNames: readonly ReservedNameInSecret[] = [];
   /** The last unexpected exit of mysqld. */
-  lastEnd: SupervisorState["lastEnd"];
+  lastEnd: MemberStatus["lastEnd"];
   /** When clients could last write here, in monotonic milliseconds. */
   ledUntil = -Infinity;
   /** `spec.readOnly`, which takes effect the next time that this member opens as primary. */
@@ -177,7 +179,7 @@ export class MysqldServer {
   async readProcessState(): Promise<SupervisorState> {
     const state = await this.supervisor.request({ do: "state" });
     this.pid = state.pid;
-    this.lastEnd = state.lastEnd;
+    this.lastEnd = this.oomKills.explainLastEnd(state);
     return state;
   }
 
@@ -270,6 +272,7 @@ export class MysqldServer {
     this.quiesced = this.hasServed = this.isStartupComplete = false;
     this.certificates = {};
     this.certificateEndsAt = undefined;
+    this.oomKills.recordStart();
     const remove = [socket, `${socket}.lock`];
     const state = await this.supervisor.request({
       do: "start",

@@ -26,3 +26,16 @@ test("events list the discarded GTIDs and where they were saved", () => {
     /: u:1; kept in discarded/,
   );
 });
+
+test.each([
+  ["restart", "Normal", "PrimaryElected"],
+  ["leader-silent", "Warning", "FailedOver"],
+])("an election with the cause %s is recorded as %s %s", (cause, type, reason) => {
+  const announcement = {
+    what: "FailedOver",
+    term: 2,
+    reason: "the previous primary stopped responding",
+  } as const;
+  const record = { term: 2, reason: cause };
+  expect(buildAnnouncementEvent(announcement, "shop-0", record)).toMatchObject({ type, reason });
+});

@@ -1,6 +1,7 @@
 /** Converts the core's announcements to Kubernetes events. The reasons are in api/kinds/events.ts. */
 import { EVENT_TYPE_BY_REASON } from "../../api/kinds/events";
 import { getInstanceName } from "../../api/kinds/names";
+import type { FailoverRecord } from "../../api/wire/memberStatus";
 import type { RaftAnnouncement } from "../raft/types";
 import type { KubernetesEventText } from "../topology/dependencies";
 
@@ -43,12 +44,23 @@ const MESSAGE_BUILDERS: MessageBuilders = {
   WritesBlocked: ({ by }, instance) => `Writes on ${instance} are waiting for ${by}`,
 };
 
-/** Returns undefined for announcements that are only logged. */
+/** Returns undefined for announcements that are only logged. `election` is the last one that this member won. */
 export function buildAnnouncementEvent(
   announcement: RaftAnnouncement,
   instance: string,
+  election?: Pick<FailoverRecord, "term" | "reason">,
 ): KubernetesEventText | undefined {
   if (announcement.what === "VerbFailed") return undefined; // It is retried, logged and counted in metrics.
+  // The core treats every election after the first as a failover, even if there was no primary to replace.
+  if (
+    announcement.what === "FailedOver" &&
+    election?.term === announcement.term &&
+    election.reason === "restart"
+  )
+    return buildAnnouncementEvent(
+      { ...announcement, what: "PrimaryElected", reason: "after a restart" },
+      instance,
+    );
   // TypeScript cannot infer that the index and the announcement have the same kind.
   const text = MESSAGE_BUILDERS[announcement.what] as (
     announcement: RaftAnnouncement,

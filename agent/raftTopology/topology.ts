@@ -106,8 +106,8 @@ class RaftTopology implements ReplicationTopology {
         publishAhead: (term) => publications.publishAhead(term),
         busyMs: () => publications.busyMs(),
         follow: () => publications.follow(),
-        announce(announcement) {
-          const event = buildAnnouncementEvent(announcement, instance);
+        announce: (announcement) => {
+          const event = buildAnnouncementEvent(announcement, instance, this.runner.history().lastFailover);
           if (event) publications.announce(event);
         },
       },

@@ -171,7 +171,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       certificates,
       certificateEndsAt,
       options: this.optionManager.status,
-      ...(lastEnd && { lastEnd: { ...lastEnd, errors: [...lastEnd.errors] } }),
+      ...(lastEnd && { lastEnd }),
       refusesWrites: openTerm === undefined ? undefined : this.server.openedReadOnly,
       accountsDue: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,
       isRootTaken: (openTerm !== undefined && this.server.isRootTaken) || undefined,

@@ -26,8 +26,6 @@ interface Election {
   readonly phase: string;
   readonly phaseSince: number;
   readonly phasesMs: Readonly<Record<string, number>>;
-  /** When this member last replied to the previous leader, if there was one. */
-  readonly lastAnsweredAt?: number;
 }
 
 export interface MemberHistory {
@@ -36,7 +34,10 @@ export interface MemberHistory {
   /** The last known leader other than this member. */
   readonly previousLeader?: string;
   readonly lastFailover?: FailoverRecord;
-  /** The time from the last reply to the previous leader until this member opened. */
+  /** When this member last replied to a leader or accepted writes itself, in monotonic milliseconds. */
+  readonly primarySeenAt?: number;
+  readonly lastWritable?: MemberStatus["lastWritable"];
+  /** The time from `primarySeenAt` until this member opened. */
   readonly outageMs?: number;
   readonly electionsStarted: number;
   readonly electionsWon: number;
@@ -52,14 +53,15 @@ export function recordLeadershipTransition(
   transition: LeadershipTransition,
 ): MemberHistory {
   const { before, after, now } = transition;
-  const known = rememberLeadership(rememberLeader(history, after), transition);
+  const known = rememberPrimarySeen(
+    rememberLeadership(rememberLeader(history, after), transition),
+    transition,
+  );
   if (before.stage === after.stage && before.epoch === after.epoch) return known;
   if (after.leadership === "none" || after.leadership === "ending")
     return known.race ? { ...known, race: undefined } : known;
   if (before.leadership === "open") return known;
-  const election = known.race
-    ? enterPhase(known.race, after.stage, now)
-    : startElection(before, after.stage, now);
+  const election = known.race ? enterPhase(known.race, after.stage, now) : startElection(after.stage, now);
   const counted = {
     ...known,
     race: election,
@@ -88,8 +90,19 @@ function rememberLeadership(
   return isElectedLeader(before) && !isElectedLeader(after) ? { ...history, ledUntil: now } : history;
 }
 
-function startElection({ answeredAt }: LeadershipSnapshot, phase: string, now: number): Election {
-  return { startedAt: now, phase, phaseSince: now, phasesMs: {}, lastAnsweredAt: answeredAt };
+/** The time is kept through failed elections, which are part of the same outage. */
+function rememberPrimarySeen(
+  history: MemberHistory,
+  { before, after, now, wall }: LeadershipTransition,
+): MemberHistory {
+  if (before.leadership === "open" && after.leadership !== "open")
+    return { ...history, primarySeenAt: now, lastWritable: { term: before.epoch, at: wall } };
+  const wasFollowing = before.answeredAt !== undefined || before.writers.some((id) => id !== before.id);
+  return wasFollowing ? { ...history, primarySeenAt: before.answeredAt } : history;
+}
+
+function startElection(phase: string, now: number): Election {
+  return { startedAt: now, phase, phaseSince: now, phasesMs: {} };
 }
 
 function enterPhase(election: Election, phase: string, now: number): Election {
@@ -106,6 +119,7 @@ function enterPhase(election: Election, phase: string, now: number): Election {
 function recordFailover(history: MemberHistory, { after, now, wall }: LeadershipTransition): MemberHistory {
   const election = history.race;
   if (!election) return history;
+  const outageMs = history.primarySeenAt === undefined ? undefined : round(now - history.primarySeenAt);
   const record: FailoverRecord = {
     at: wall,
     term: after.epoch,
@@ -113,8 +127,8 @@ function recordFailover(history: MemberHistory, { after, now, wall }: Leadership
     to: after.id,
     reason: getFailoverReason(history, after),
     phasesMs: { ...election.phasesMs, total: round(now - election.startedAt) },
+    outageMs,
   };
-  const outageMs = election.lastAnsweredAt === undefined ? undefined : round(now - election.lastAnsweredAt);
   return { ...history, race: undefined, lastFailover: record, outageMs };
 }
 

@@ -37,3 +37,20 @@ test("finishes verifying a table into which clients keep inserting", async () =>
   expect(pollReport()).toMatchObject({ done: true, tables: 1, tablesDone: 1, different: [], skipped: [] });
   expect(pollReport().rows).toBeLessThan(10_000);
 });
+
+test("fails if one of the named databases does not exist", async () => {
+  const answer = (sql: string): SqlRow[] => (sql.endsWith("SCHEMA_NAME = 'app'") ? [{ 1: 1 }] : []);
+  const verification = createDataVerifier({
+    self: "shop-0",
+    reader: { runBatch: async (statements) => statements.map(answer) },
+    others: () => ({ names: [], ask: async () => ({}) }),
+    leads: () => true,
+    now: () => Date.now(),
+  });
+  const request = { id: "same", databases: ["app", "typo"] };
+  verification.handle(request);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect((verification.handle(request) as DataVerificationReport).failure).toMatch(
+    /^database typo does not exist/,
+  );
+});

@@ -148,6 +148,7 @@ class VerificationJob {
 
   private async run(): Promise<void> {
     if (this.wanted.outside === true) await this.connectToExternalSource();
+    await this.assertDatabasesExist();
     const [tables = []] = await this.reader.runBatch(
       [buildTablesQuery(this.wanted.databases)],
       QUERY_TIMEOUT_MS,
@@ -159,6 +160,15 @@ class VerificationJob {
       this.updateReport({ tablesDone: this.state.tablesDone + 1 });
     }
     this.updateReport({ at: undefined });
+  }
+
+  /** A mistyped name would otherwise count as a database without differences. */
+  private async assertDatabasesExist(): Promise<void> {
+    for (const name of this.wanted.databases ?? []) {
+      const query = `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${escape(name)}`;
+      const [found = []] = await this.reader.runBatch([query], QUERY_TIMEOUT_MS);
+      if (found.length === 0) throw new Error(`database ${name} does not exist. Check spec.verify.databases`);
+    }
   }
 
   /** A table that is dropped or altered during the job does not stop the comparison of the others. */

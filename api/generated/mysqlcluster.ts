@@ -1897,6 +1897,8 @@ export interface MySQLClusterStatusMembersItemDisk {
 export interface MySQLClusterStatusMembersItemLastEnd {
   /** Time at which the exit occurred or was detected. */
   readonly at?: string;
+  /** OutOfMemory after an OOM kill. Otherwise absent. */
+  readonly reason?: string;
   /** How mysqld exited: by a signal, with an exit code, or together with its container. */
   readonly how?: string;
   /** The last errors that MySQL logged before the exit. */
@@ -1926,6 +1928,8 @@ export interface MySQLClusterStatusMembersItem {
   readonly node?: string;
   /** Usage of the data volume. */
   readonly disk?: MySQLClusterStatusMembersItemDisk;
+  /** Start of a planned restart. Absent once the member is healthy again. */
+  readonly restartingSince?: string;
   /** The last unexpected exit of mysqld. */
   readonly lastEnd?: MySQLClusterStatusMembersItemLastEnd;
   /** True if the member's volume is marked for deletion. The volume is removed when the pod is deleted. */
@@ -2003,8 +2007,10 @@ export interface MySQLClusterStatusLastFailover {
   readonly to?: string;
   /** Cause of the change, such as mysqld-died. */
   readonly reason?: string;
-  /** Time from the start of the election until the new primary accepted writes, such as 640ms. */
+  /** Time for which no primary accepted writes, such as 640ms. */
   readonly outage?: string;
+  /** True if the start of the outage was not observed, so that it may have been longer. */
+  readonly outageIsMinimum?: boolean;
   /** GTIDs of the old primary that were never acknowledged and were removed. */
   readonly discarded?: string;
 }
@@ -2146,6 +2152,8 @@ export interface MySQLClusterStatus {
   readonly proxy?: MySQLClusterStatusProxy;
   /** Names of the Secrets with credentials and certificates. */
   readonly secrets?: MySQLClusterStatusSecrets;
+  /** Time at which the controller first saw that the cluster has no primary. Absent while it has one. */
+  readonly unavailableSince?: string;
   /** The most recent failover or switchover. */
   readonly lastFailover?: MySQLClusterStatusLastFailover;
   /** Last backup and point-in-time recovery window. */

@@ -107,6 +107,8 @@ const FAILOVER_RECORD = objectSchema({
   >(),
   /** The duration of each phase, from the start of the election until the primary accepted writes. */
   phasesMs: mapSchema(numberSchema),
+  /** The time since this member last knew of a primary. Absent if it knew none, and in agents up to 0.3.0. */
+  outageMs: maybe(numberSchema),
 });
 export type FailoverRecord = InferMessage<typeof FAILOVER_RECORD>;
 
@@ -181,7 +183,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
    * Classifies `cause`. With "KeyringUnavailable", the encryption keys cannot be read, and no MySQL option
    * is at fault. Agents up to 0.3.0 send only the text.
    */
-  causeReason: maybe(openEnumSchema<"KeyringUnavailable" | "Other">()),
+  causeReason: maybe(openEnumSchema<"KeyringUnavailable" | "OutOfMemory" | "Other">()),
   /** Which startup step failed, and why. The member stays closed until a retry succeeds. */
   startupFailure: maybe(stringSchema),
   /**
@@ -251,7 +253,16 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
     }),
   ),
   /** The last unexpected exit of mysqld, with its last errors. Older releases omit this. */
-  lastEnd: maybe(objectSchema({ at: stringSchema, how: stringSchema, errors: listSchema(stringSchema) })),
+  lastEnd: maybe(
+    objectSchema({
+      at: stringSchema,
+      how: stringSchema,
+      errors: listSchema(stringSchema),
+      reason: maybe(openEnumSchema<"OutOfMemory">()),
+    }),
+  ),
+  /** When this member last stopped accepting writes as the primary (RFC 3339), and in which term. */
+  lastWritable: maybe(objectSchema({ term: numberSchema, at: stringSchema })),
   pid: maybe(objectSchema({ mysqld: maybe(numberSchema), agent: numberSchema })),
   rssBytes: maybe(objectSchema({ agent: numberSchema, supervisor: maybe(numberSchema) })),
   /** mysqld's private memory. Older agents omit this. */

@@ -21,3 +21,9 @@ export function summariseStartFailure(errorLines: readonly string[]): string | u
 
 /** `2026-12-21T14:07:16.7Z 0 [ERROR] [MY-010119] [Server] text` */
 const stripLogPrefix = (line: string): string => line.replace(/^.*?\[ERROR\] (\[[\w-]+\] )*/, "").trim();
+
+/** The fields of `lastEnd` after a kill by the kernel's OOM killer. */
+export const OUT_OF_MEMORY_EXIT = {
+  reason: "OutOfMemory",
+  how: "ran out of memory and was killed by the kernel (OOM kill)",
+} as const;

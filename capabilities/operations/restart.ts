@@ -7,6 +7,7 @@ import { formatCount } from "../../lib/formatCount";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
+  buildFailedOutcome,
   describeReadinessWait,
   findRecordedStep,
   buildSucceededOutcome,
@@ -14,7 +15,7 @@ import {
   type OperationDecision,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./status";
+import type { OperationOutcome, OperationStepState } from "./status";
 import type { ObservedInstance } from "../core/cluster/instance";
 
 const SWITCHOVER_STEP = "switchover";
@@ -79,20 +80,27 @@ function decide(situation: OperationSituation): OperationDecision<never> {
     return { name: step, phase: state.phase, message };
   });
   const inOrder = steps.flatMap(({ name: step }) => states.get(step) ?? []);
-  if (isDone) {
-    const namesIn = (wanted: OperationStepState["phase"]): string =>
-      inOrder.flatMap(({ name, phase }) => (phase === wanted ? [name] : [])).join(", ");
-    const skipped = namesIn("Skipped");
-    const rest = skipped === "" ? "" : ` No longer in the cluster: ${skipped}.`;
-    return {
-      steps,
-      end: buildSucceededOutcome(`Restarted ${namesIn("Succeeded") || "no instance"}.${rest}`),
-    };
-  }
+  if (isDone) return { steps, end: buildOutcome(situation, inOrder) };
   const pending = inOrder.filter(({ phase }) => phase === "Pending").map(({ name }) => name);
   const running = inOrder.find(({ phase }) => phase === "Running");
   const waitsFor = running?.waitsFor ?? cluster.status?.rollout?.waitingFor ?? "the next restart";
   return { steps, restart: pending, waitsFor };
+}
+
+/** An instance that left the cluster fails the operation if it was named, or if no other was restarted. */
+function buildOutcome(
+  { operation }: OperationSituation,
+  states: readonly OperationStepState[],
+): OperationOutcome {
+  const namesIn = (wanted: OperationStepState["phase"]): string[] =>
+    states.flatMap(({ name, phase }) => (phase === wanted ? [name] : []));
+  const [restarted, skipped] = [namesIn("Succeeded"), namesIn("Skipped")];
+  const rest = skipped.length === 0 ? "" : ` No longer in the cluster: ${skipped.join(", ")}.`;
+  const result = `Restarted ${restarted.join(", ") || "no instance"}.${rest}`;
+  const isNamedMissing = skipped.some((name) => operation.spec.restart?.instances?.includes(name));
+  return restarted.length === 0 || isNamedMissing
+    ? buildFailedOutcome(result)
+    : buildSucceededOutcome(result);
 }
 
 function determineRestartState(

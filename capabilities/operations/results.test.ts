@@ -59,6 +59,38 @@ test("unfence does not claim that a removed instance is ready", async () => {
 
 test("restart does not claim to have restarted a removed instance", () => {
   const status = { before: { "shop-3": "pod-uid" }, steps: [{ name: "restart shop-3", phase: "Pending" }] };
-  const { end } = restartProcedure.next({ operation: { status }, instances: [] } as never);
+  const { end } = restartProcedure.next({ operation: { spec: {}, status }, instances: [] } as never);
   expect(end?.result).toBe("Restarted no instance. No longer in the cluster: shop-3.");
+});
+
+test.each([
+  ["none of its instances", undefined, {}, "Failed"],
+  ["only some of the named instances", ["shop-2", "shop-3"], { "shop-2": "old" }, "Failed"],
+  ["every instance that remains", undefined, { "shop-2": "old" }, "Succeeded"],
+])("the outcome of a restart that reached %s", (_, instances, restarted, phase) => {
+  const steps = [
+    { name: "restart shop-2", phase: "Succeeded" },
+    { name: "restart shop-3", phase: "Pending" },
+  ];
+  const status = { before: { ...restarted, "shop-3": "old" }, steps };
+  const operation = { spec: { restart: { instances } }, status };
+  const { end } = restartProcedure.next({ operation, instances: [{ name: "shop-2" }], members: {} } as never);
+  expect(end?.phase).toBe(phase);
+});
+
+test("a password rotation fails if there is no password to rotate", async () => {
+  await w.createReadyCluster();
+  w.createOperation("act", { type: "rotate", rotate: { what: "passwords" } });
+  await w.run();
+  expect(w.status("act").phase).toBe("Failed");
+});
+
+test("a switchover says so if a failure changed the primary instead", async () => {
+  await w.createReadyCluster();
+  w.createOperation("act", { type: "switchover" });
+  await w.run();
+  const lastFailover = { at: "", term: 2, to: "shop-1", reason: "mysqld-died", phasesMs: {} };
+  w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"], { term: 2, lastFailover });
+  await w.run();
+  expect(w.status("act").result).toMatch(/^Failed over \(mysqld-died\) from shop-0 to shop-1/);
 });

@@ -73,6 +73,13 @@ function decide(situation: OperationSituation & Facts): OperationDecision<RenewP
         `Cannot rotate ${unknown.join(", ")}: only accounts of a MySQLUser with a generated password can be rotated.`,
       ),
     };
+  if (users.length === 0)
+    return {
+      steps,
+      end: buildFailedOutcome(
+        "No password was rotated, because the cluster has no MySQLUser with a generated password. To change any other password, edit its Secret.",
+      ),
+    };
   const unannotated = users.filter(
     ({ metadata }) => (metadata.annotations?.[ANNOTATION.rotate] ?? "") < requestedAt,
   );

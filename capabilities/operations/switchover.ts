@@ -9,7 +9,7 @@ import type { ObservedInstance } from "../core/cluster/instance";
 import {
   formatTermPhrase,
   wasElectedAfterTerm,
-  getCurrentTermOutageMs,
+  getCurrentTermElectionMs,
   buildLeadershipRecord,
 } from "../core/cluster/members/leadership";
 import type { ReconcileContext } from "../core/run/context";
@@ -132,7 +132,7 @@ function evaluateNewPrimary(
   const { to } = situation.operation.spec.switchover ?? {};
   const isExpected = to === undefined ? primary.name !== from : primary.name === to;
   if (isExpected) {
-    const what = `Switched over from ${from} to ${primary.name} ${formatTermPhrase(primary)}`;
+    const what = `${describeChangeOfPrimary(primary)} from ${from} to ${primary.name} ${formatTermPhrase(primary)}`;
     return {
       steps: buildSteps("Succeeded", "Succeeded", getInterruptedWork(situation)),
       end: buildSucceededOutcome(`${what}${describeElectionTime(primary)}.`),
@@ -147,9 +147,15 @@ function evaluateNewPrimary(
   };
 }
 
+/** The old primary may have failed before it could transfer leadership. */
+const describeChangeOfPrimary = ({ lastFailover, term }: MemberStatus): string =>
+  lastFailover?.term === term && lastFailover.reason !== "transfer"
+    ? `Failed over (${lastFailover.reason})`
+    : "Switched over";
+
 /** Uses the duration that the new primary measured. */
 function describeElectionTime(primary: MemberStatus): string {
-  const ms = getCurrentTermOutageMs(primary);
+  const ms = getCurrentTermElectionMs(primary);
   return ms === undefined ? "" : `. Writes resumed ${(ms / 1_000).toFixed(2)} s after the election began`;
 }
 

@@ -144,6 +144,16 @@ export function findPersistentApiRejection(errors: readonly unknown[]): Persiste
   return { reason: quota === "" ? "Forbidden" : "QuotaExceeded", message: `${quota} ${others}`.trim() };
 }
 
+/** Describes failed requests that a retry may fix. Conflicts and vanished objects are routine and are omitted. */
+export function describeRetriedApiErrors(errors: readonly unknown[]): string | undefined {
+  const each = errors
+    .flatMap(unwrapKubeErrors)
+    .filter(({ status }) => status !== 404 && status !== 409)
+    .map(({ what, reason }) => `to ${what}: ${toSingleLine(reason)}`);
+  if (each.length === 0) return undefined;
+  return `Porpoise is retrying the failed API request ${[...new Set(each)].sort().join("; ")}.`;
+}
+
 function unwrapKubeErrors(error: unknown): readonly KubeError[] {
   if (error instanceof KubeError) return [error];
   if (error instanceof AggregateError) return error.errors.flatMap(unwrapKubeErrors);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { createJobPodChangeFilter } from "./watchEvents";
+import { createJobPodChangeFilter, createStatusUpdateFilter } from "./watchEvents";
 
 const pod = (phase: string, progress: number, annotations: Readonly<Record<string, string>>) => ({
   kind: "Pod",
@@ -22,4 +22,13 @@ test("a Job pod triggers a reconcile on a phase change but not on progress, and 
   ];
   expect(pods.map(needsReconcile)).toEqual([true, false, true]);
   expect([pod("Running", 1, {}), pod("Running", 2, {})].map(needsReconcile)).toEqual([true, true]);
+});
+
+test("the status update filter tells apart objects of the same name by kind and UID", () => {
+  const hasChanged = createStatusUpdateFilter();
+  const metadata = { namespace: "retail", name: "nightly", generation: 1, uid: "first" };
+  const backup = { kind: "MySQLBackup", metadata };
+  const recreated = { ...backup, metadata: { ...metadata, uid: "second" } };
+  const objects = [backup, { kind: "MySQLRestore", metadata }, backup, recreated];
+  expect(objects.map(hasChanged)).toEqual([true, true, false, true]);
 });

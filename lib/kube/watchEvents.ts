@@ -7,6 +7,7 @@ export interface WatchedKubeObject {
   readonly metadata?: {
     readonly name?: string;
     readonly namespace?: string;
+    readonly uid?: string;
     readonly generation?: number;
     readonly deletionTimestamp?: unknown;
     readonly finalizers?: readonly string[];
@@ -75,11 +76,11 @@ const MAX_TRACKED_OBJECTS = 50_000;
 export function createStatusUpdateFilter(): (object: WatchedKubeObject) => boolean {
   const seen = new Map<string, string>();
   return (object) => {
-    const { name, namespace, generation, deletionTimestamp, finalizers, labels, annotations } =
+    const { name, namespace, uid, generation, deletionTimestamp, finalizers, labels, annotations } =
       object.metadata ?? {};
-    const key = `${namespace ?? ""}/${name ?? ""}`;
+    const key = `${object.kind ?? ""} ${namespace ?? ""}/${name ?? ""}`;
     const fingerprint = createHash("sha1")
-      .update(JSON.stringify([generation, deletionTimestamp, finalizers, labels, annotations]))
+      .update(JSON.stringify([uid, generation, deletionTimestamp, finalizers, labels, annotations]))
       .digest("base64");
     const known = seen.get(key);
     seen.delete(key);

@@ -65,6 +65,8 @@ export interface ObservedInstance {
     readonly image?: string;
     /** The memory limit of the MySQL container, or its request if it has no limit. */
     readonly memoryBytes?: number;
+    /** Set if the last MySQL container was OOM-killed. `restartedAt` is absent until another one is running. */
+    readonly oomKill?: { readonly at: string; readonly restartedAt?: string };
   };
   /** A pending in-place resize. Absent if none is needed, or if the pod will be restarted instead. */
   readonly sizing?: PendingPodResize;

@@ -228,7 +228,13 @@ test("reports FailingOver while there is no primary, and then the new primary", 
     phase: "Degraded",
     primary: "shop-1",
     term: 2,
-    lastFailover: { from: "shop-0", to: "shop-1", reason: "mysqld-died", outage: "440ms" },
+    lastFailover: {
+      from: "shop-0",
+      to: "shop-1",
+      reason: "mysqld-died",
+      outage: "1000ms",
+      outageIsMinimum: true,
+    },
   });
 });
 

@@ -27,7 +27,7 @@ import {
   isReadyForTeardown,
 } from "../cluster/deletionProtection";
 import { readClusterSecrets } from "../cluster/secrets";
-import { findPersistentApiRejection } from "../../../lib/kube/errors";
+import { describeRetriedApiErrors, findPersistentApiRejection } from "../../../lib/kube/errors";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { recordAccessApprovals } from "./approvals";
@@ -127,7 +127,13 @@ async function reconcileAcceptedCluster(
   const blocker = message === undefined ? {} : { blocker: { reason: "ForeignVolumes", message } as const };
   const before =
     identity.origin === "kept" ? { ...cluster, status: { phase: "Creating" as const } } : cluster;
-  const facts = { ...known, observed, ...blocker, refusal: findPersistentApiRejection(failed) };
+  const facts = {
+    ...known,
+    observed,
+    ...blocker,
+    refusal: findPersistentApiRejection(failed),
+    apiErrors: describeRetriedApiErrors(failed),
+  };
   const status = buildClusterStatus(reconcilers, before, { ...facts, settings, now: now() });
   await writeClusterStatus(ports, cluster, { status, observed });
   await observed.operation?.end?.();

@@ -15,9 +15,12 @@ export function describeMemberErrors(members: readonly MemberStatus[]): string |
   return `${each}. If the error names a MySQL option, correct it in spec.config. Otherwise, run: ${log}`;
 }
 
-/** A keyring error includes its own remedy. Agents up to 0.3.0 send no `causeReason`, so their text is matched. */
+/**
+ * A keyring error includes its own remedy, and Stalled has the one for an OOM kill. Agents up to 0.3.0 send no
+ * `causeReason`, so their text is matched.
+ */
 function includesRemedy({ cause = "", causeReason }: MemberStatus): boolean {
   return causeReason === undefined
     ? /\bof Secret |^Secret /.test(cause)
-    : causeReason === "KeyringUnavailable";
+    : causeReason === "KeyringUnavailable" || causeReason === "OutOfMemory";
 }

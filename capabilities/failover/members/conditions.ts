@@ -13,11 +13,18 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../../core/run/status/facts";
+import {
+  describeRestarts,
+  isOnlyRestarting,
+  isUnavailableForRestart,
+  listRestartingInstances,
+} from "../../core/run/status/plannedRestarts";
 import { describeInstanceStates } from "../../core/run/status/progress";
 import { isClusterStarting, describeClusterStart } from "../../core/run/status/stopped";
 import { describeMemberErrors } from "./cause";
 import { buildKeyringConditions } from "./keyring";
 import { buildDataLostConditions, areAllVolumesEmpty, isQuorumLostToEmptyVolumes } from "./dataLoss";
+import { buildOutOfMemoryConditions } from "./mysqldExit";
 import { describeLostMember } from "./unresponsive";
 import { buildColocationCondition } from "./colocation";
 import { buildStartupConditions } from "./startup";
@@ -29,6 +36,7 @@ export function buildMemberConditions(facts: ClusterStatusContext): readonly Con
     buildAvailableCondition(facts),
     evaluateConditionUnlessStopped("FaultTolerant", facts, () => buildFaultTolerantCondition(facts)),
     evaluateConditionUnlessStopped("Replicating", facts, () => buildReplicatingCondition(facts)),
+    ...buildOutOfMemoryConditions(facts),
     ...buildUnreachableConditions(facts),
     ...buildDataLostConditions(facts),
     ...buildKeyringConditions(facts),
@@ -103,6 +111,12 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
   const isLost = isQuorumLostToEmptyVolumes(members);
   if (isClusterStarting(cluster, members) && !isLost)
     return falseCondition("Available", "Stopped", describeClusterStart(members));
+  if (isUnavailableForRestart(facts) && !isLost)
+    return falseCondition(
+      "Available",
+      "Restarting",
+      "Writes are unavailable until the planned restart has finished.",
+    );
   if (answers.length === 0 && all.some(({ pod }) => pod?.phase === "Running"))
     return {
       ...falseCondition("Available", "NoPrimary", "No agent is responding to the controller."),
@@ -174,6 +188,11 @@ function buildFaultTolerantCondition(facts: ClusterStatusContext): ConditionFind
   return { ...found, message: `${found.message} The data is in ${risk}.` };
 }
 
+const isSpareVoterRestarting = (facts: ClusterStatusContext): boolean =>
+  facts.members.quorum.alive === facts.members.quorum.needed &&
+  isOnlyRestarting(facts) &&
+  listRestartingInstances(facts).some(({ kind }) => kind !== "learner");
+
 function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
   const { members } = facts;
   if (areAllVolumesEmpty(facts))
@@ -203,7 +222,11 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
   if (spare < 1) {
     const out = voters < desiredVoters ? ` (the spec requests ${desiredVoters})` : "";
     const text = `${describeLiveVoters(members.quorum)}${out}. The cluster cannot tolerate another failure.`;
-    return falseCondition("FaultTolerant", "NoSpareVoter", text);
+    return falseCondition(
+      "FaultTolerant",
+      isSpareVoterRestarting(facts) ? "Restarting" : "NoSpareVoter",
+      text,
+    );
   }
   const shared =
     buildAsyncCommitCondition(facts) ?? buildSingleZoneCondition(facts) ?? buildColocationCondition(facts);
@@ -225,6 +248,8 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
     return falseCondition("Replicating", "Diverged", `Found errant transactions: ${details}.`);
   }
   const absent = members.all.filter(({ member }) => member?.ready !== true);
+  if (absent.length > 0 && isOnlyRestarting(facts))
+    return falseCondition("Replicating", "Restarting", describeRestarts(facts));
   if (!initialised || absent.length > 0) {
     const each = absent.map(
       (one) => `${one.name}: ${describeLostMember(one, facts) ?? describeInstanceState(one)}`,
@@ -245,11 +270,9 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
 }
 
 /** Reports Stalled when pods are running but none of their agents responds. */
-function buildUnreachableConditions({
-  initialised,
-  members,
-}: ClusterStatusContext): readonly ConditionFinding[] {
-  if (!initialised || members.answers.length > 0) return [];
+function buildUnreachableConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
+  const { initialised, members } = facts;
+  if (!initialised || members.answers.length > 0 || isUnavailableForRestart(facts)) return [];
   if (!members.all.some(({ pod }) => pod?.phase === "Running")) return [];
   return [
     stalledCondition(

@@ -11,11 +11,16 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../../core/run/status/facts";
+import { describeMemberErrors } from "./cause";
 
 export function buildStartupConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const failures = facts.members.answers.flatMap(({ name, startupFailure }) =>
     startupFailure === undefined ? [] : `${name} is not accepting clients and will retry: ${startupFailure}.`,
   );
+  const cause = describeMemberErrors(
+    facts.members.answers.filter(({ ready, mysqld }) => !ready && mysqld !== "running"),
+  );
+  if (failures.length === 0 && cause !== undefined) failures.push(`mysqld cannot start on ${cause}`);
   return [
     ...(failures.length > 0 ? [stalledCondition("StartupFailed", failures.join(" "))] : []),
     ...(facts.cluster.spec.encryption

@@ -2,9 +2,16 @@ import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatu
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { belongsToAnotherCluster } from "../../core/cluster/intent";
 import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
-import { getHighestTerm, computeFailoverOutageMs } from "../../core/cluster/members/leadership";
+import { getHighestTerm } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import type { ClusterStatusContext, ClusterStatus } from "../../core/run/status/facts";
+import {
+  describeRestartStage,
+  getRestartingSince,
+  listRestartingInstances,
+} from "../../core/run/status/plannedRestarts";
+import { getLastMysqldExit } from "./mysqldExit";
+import { getUnavailableSince, measureWriteOutage } from "./outage";
 import { describeLostMember, getUnresponsiveSince } from "./unresponsive";
 
 type Member = NonNullable<ClusterStatus["members"]>[number];
@@ -29,7 +36,8 @@ export function buildMembersStatus(facts: ClusterStatusContext): Partial<Cluster
       ...buildMemberEntry(instance, facts),
       ...(instance.volumeDeleted && { volumeDeleted: true }),
     })),
-    lastFailover: buildLastFailover(members) ?? previous?.lastFailover,
+    unavailableSince: getUnavailableSince(facts),
+    lastFailover: buildLastFailover(facts) ?? previous?.lastFailover,
   };
 }
 
@@ -47,18 +55,20 @@ function getClusterTerm({ members, ...ids }: ClusterStatusContext): number {
 function buildMemberEntry(instance: ObservedInstance, facts: ClusterStatusContext): Member {
   const { name, pod, member, wanted } = instance;
   const since = getUnresponsiveSince(instance, facts);
-  const leaves = facts.observed.retirement?.waiting.find((one) => one.name === name);
-  const text = leaves ? `being removed: waiting for ${leaves.waitsFor}` : describeInstanceState(instance);
-  const phase = (describeLostMember(instance, facts) ?? text).slice(0, 256);
+  const restartingSince = getRestartingSince(instance, facts);
+  const lastEnd = getLastMysqldExit(instance, facts);
+  const phase = describeMemberPhase(instance, facts).slice(0, 256);
   const base = {
     name,
     ...getPlacement(instance, facts),
     phase,
     ...(pod?.revision !== undefined && { revision: pod.revision }),
     ...(wanted && since !== undefined && { silentSince: since }),
+    ...(restartingSince !== undefined && { restartingSince }),
+    ...(lastEnd && { lastEnd }),
   };
   if (!member) return { ...base, role: "unknown", ready: false };
-  const { role, ready, lagMs, executed, errant, disk, lastEnd } = member;
+  const { role, ready, lagMs, executed, errant, disk } = member;
   return {
     ...base,
     role,
@@ -66,9 +76,17 @@ function buildMemberEntry(instance: ObservedInstance, facts: ClusterStatusContex
     errant,
     ...(lagMs !== undefined && { lag: `${Math.round(lagMs)}ms` }),
     ...(executed !== undefined && { executed }),
-    ...(lastEnd && { lastEnd }),
     ...(disk && { disk: formatDiskUsage(disk, usesEphemeralStorage(facts.cluster.spec)) }),
   };
+}
+
+function describeMemberPhase(instance: ObservedInstance, facts: ClusterStatusContext): string {
+  const leaves = facts.observed.retirement?.waiting.find(({ name }) => name === instance.name);
+  const isRestarting = listRestartingInstances(facts).some(({ name }) => name === instance.name);
+  const state = isRestarting ? describeRestartStage(instance) : describeInstanceState(instance);
+  return (
+    describeLostMember(instance, facts) ?? (leaves ? `being removed: waiting for ${leaves.waitsFor}` : state)
+  );
 }
 
 /**
@@ -108,7 +126,8 @@ function formatHighestLag({ answers }: ClusterMembers): string | undefined {
 }
 
 /** Uses the primary's record. A bootstrap does not count as a failover. */
-function buildLastFailover({ leader, answers }: ClusterMembers): ClusterStatus["lastFailover"] {
+function buildLastFailover(facts: ClusterStatusContext): ClusterStatus["lastFailover"] {
+  const { leader, answers } = facts.members;
   const record = leader?.lastFailover;
   if (!record || record.reason === "bootstrap") return undefined;
   const { at, from, to, reason } = record;
@@ -118,7 +137,7 @@ function buildLastFailover({ leader, answers }: ClusterMembers): ClusterStatus["
     ...(from !== undefined && { from }),
     to,
     reason,
-    outage: `${Math.round(computeFailoverOutageMs(record))}ms`,
+    ...measureWriteOutage(record, facts),
     ...(discarded !== "" && { discarded }),
   };
 }

@@ -65,6 +65,7 @@ export function observeMemberPod(name: string, pods: readonly Pod[], now: Date):
     ...(startedWith && { startedWith }),
     ...(revision !== undefined && { revision }),
     ...observeMysqlContainer(found),
+    ...observeOomKill(found),
   };
 }
 
@@ -75,6 +76,18 @@ function observeStartup(pod: Pod, now: Date): Pick<ObservedPod, "trouble" | "nev
     ({ state, lastState }) => state?.running ?? state?.terminated ?? lastState?.terminated,
   );
   return { ...(trouble && { trouble }), ...(phase === "Pending" && !hasRun && { neverStarted: true }) };
+}
+
+/** With cgroup v1, a container that once lost a process is marked OOMKilled however it exits later. */
+const SIGKILL_EXIT_CODE = 137;
+
+function observeOomKill({ status }: Pod): Pick<ObservedPod, "oomKill"> {
+  const { state, lastState } = status?.containerStatuses?.find(({ name }) => name === "mysql") ?? {};
+  const { reason, exitCode, finishedAt } = state?.terminated ?? lastState?.terminated ?? {};
+  if (reason !== "OOMKilled" || exitCode !== SIGKILL_EXIT_CODE || !finishedAt) return {};
+  const startedAt = state?.running?.startedAt;
+  const restartedAt = startedAt && new Date(startedAt).toISOString();
+  return { oomKill: { at: new Date(finishedAt).toISOString(), restartedAt } };
 }
 
 function readPodTimestamps({ metadata, status }: Pod): Pick<ObservedPod, "createdAt" | "readySince"> {

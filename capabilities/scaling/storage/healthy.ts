@@ -2,10 +2,12 @@
 import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import {
   falseCondition,
+  findClusterCondition,
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../../core/run/status/facts";
+import { listRestartingInstances } from "../../core/run/status/plannedRestarts";
 import { resolveClusterForMember } from "../../core/cluster/cluster";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { VolumeState } from "../../core/run/observed";
@@ -50,8 +52,7 @@ export function buildStorageHealthyCondition(facts: ClusterStatusContext): Condi
     .sort((a, b) => b.percent - a.percent);
   const failed = (observed.volumes ?? []).filter((state) => isVolumeExpansionStuck(state, facts));
   const [worst] = tight;
-  if (worst === undefined && failed.length === 0)
-    return trueCondition("StorageHealthy", "All volumes have enough free space.");
+  if (worst === undefined && failed.length === 0) return reportFreeSpace(facts);
   const others = tight.filter(isOnSharedDisk);
   const own = tight.filter((volume) => !others.includes(volume));
   const growth = failed.length > 0 ? failed : (observed.volumes ?? []).filter((one) => isGrowing(one, facts));
@@ -62,6 +63,15 @@ export function buildStorageHealthyCondition(facts: ClusterStatusContext): Condi
   ];
   const reason = failed.length > 0 ? "GrowFailed" : (worst?.percent ?? 0) >= full ? "Full" : "Filling";
   return falseCondition("StorageHealthy", reason, texts.join(" "));
+}
+
+/** A restarting instance reports no disk usage, which does not mean that its volume has free space again. */
+function reportFreeSpace(facts: ClusterStatusContext): ConditionFinding {
+  const { reason, message = "" } = findClusterCondition(facts.cluster.status, "StorageHealthy") ?? {};
+  const isUnknown = listRestartingInstances(facts).some(({ member }) => member?.disk === undefined);
+  return isUnknown && (reason === "Filling" || reason === "Full")
+    ? falseCondition("StorageHealthy", reason, message)
+    : trueCondition("StorageHealthy", "All volumes have enough free space.");
 }
 
 /** Returns whether the volume is being expanded and needs no user action. */

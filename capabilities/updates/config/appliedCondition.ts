@@ -10,17 +10,23 @@ import { getIntentEpoch, hasOutdatedIntent } from "../../core/cluster/intent";
 import type { RolloutProgress } from "../../core/run/observed";
 import {
   falseCondition,
+  findClusterCondition,
   trueCondition,
   joinInstanceNames,
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../../core/run/status/facts";
+import { describeRestarts } from "../../core/run/status/plannedRestarts";
 
 /** The condition is True when mysqld runs with the options in the spec. */
 export function computeConfigAppliedCondition(facts: ClusterStatusContext): ConditionFinding {
   const { observed, cluster, members } = facts;
   const pending = observed.rollout && reportPendingRestart(observed.rollout);
   if (pending) return pending;
+  // The last pod stops being outdated as soon as it is deleted, before mysqld runs with the new options.
+  const restarts = describeRestarts(facts);
+  if (restarts !== "" && findClusterCondition(cluster.status, "ConfigApplied")?.reason === "RestartPending")
+    return falseCondition("ConfigApplied", "RestartPending", restarts);
   const desiredVersion = { epoch: getIntentEpoch(cluster), generation: cluster.metadata.generation ?? 0 };
   const hasConfirmed = (member: MemberStatus): boolean =>
     !hasOutdatedIntent(member, desiredVersion) && member.options?.pending !== true;

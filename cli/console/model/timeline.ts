@@ -1,6 +1,6 @@
 /** Merges failovers, operations, restores, backups, events and scheduled actions into one timeline. */
 import type { PorpoiseResource } from "../../../api/kinds/object";
-import { getVisibleItems, getEventTimestamp } from "../../plugin/status/accessors";
+import { formatWriteOutage, getVisibleItems, getEventTimestamp } from "../../plugin/status/accessors";
 import type { StoredKubeEvent } from "../../../lib/kube/events";
 import type { ClusterDetailsResponse } from "./wire";
 
@@ -93,7 +93,8 @@ function buildActionEntry(
 function buildFailoverEntries({ cluster }: ClusterDetailsResponse): TimelineEntry[] {
   const last = cluster.status?.lastFailover;
   if (last?.at === undefined) return [];
-  const isPlanned = last.reason === "transfer";
+  // A crash that leads to a restart has its own entry.
+  const isPlanned = last.reason === "transfer" || last.reason === "restart";
   return [
     {
       key: "failover",
@@ -101,7 +102,9 @@ function buildFailoverEntries({ cluster }: ClusterDetailsResponse): TimelineEntr
       atMs: Date.parse(last.at),
       tone: isPlanned ? "plain" : "bad",
       title: `${last.from ?? "no primary"} → ${last.to ?? "no primary"}`,
-      detail: [last.reason, last.outage && `write downtime ${last.outage}`].filter(Boolean).join(", "),
+      detail: [last.reason, last.outage && `write downtime ${formatWriteOutage(last)}`]
+        .filter(Boolean)
+        .join(", "),
     },
   ];
 }

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { formatAge } from "../../plugin/framework/times";
 import { getClusterPhaseTone } from "../../plugin/status/accessors";
 import { buildReplicationSourceRows } from "../../plugin/status/replicationSource";
-import { listClusterProblems } from "../../plugin/status/problems";
+import { listClusterProblems, listClusterProgress } from "../../plugin/status/problems";
 import { appendToMetricsHistory } from "../model/rates";
 import type { ClusterDetailsResponse, LiveClusterMetrics } from "../model/wire";
 import { LiveMetricCharts } from "./charts";
@@ -93,6 +93,7 @@ function ClusterSections({
         ))}
       </nav>
       <Problems facts={facts} />
+      <Progress facts={facts} />
       <PageSection title="Members">
         <MemberTopology {...{ cluster, nowMs, live: looks.at(-1) }} />
       </PageSection>
@@ -116,6 +117,16 @@ const formatArchiveLag = ({ cluster }: ClusterDetailsResponse): string | undefin
   const lag = cluster.status?.backup?.archiveLag;
   return lag === undefined ? undefined : `archive lag ${lag}`;
 };
+
+function Progress({ facts }: { readonly facts: ClusterDetailsResponse }): JSX.Element | null {
+  const progress = listClusterProgress(facts.cluster);
+  if (progress.length === 0) return null;
+  return (
+    <PageSection title="In progress">
+      <p>{progress.join(" ")}</p>
+    </PageSection>
+  );
+}
 
 function Problems({
   facts: { cluster, nowMs },

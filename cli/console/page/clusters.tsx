@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { formatAge } from "../../plugin/framework/times";
 import { getVisibleItems, getClusterPhaseTone } from "../../plugin/status/accessors";
-import { listClusterProblems } from "../../plugin/status/problems";
+import { listClusterProblems, listClusterProgress } from "../../plugin/status/problems";
 import type { ClusterListResponse } from "../model/wire";
 import { StatusDot, MainContent, NoticeBanner, ErrorBanner, LoadingIndicator } from "./components";
 import { buildClusterPageLink, buildRouteLink } from "./routes";
@@ -63,6 +63,7 @@ function ClusterCard({
   const { metadata, status = {} } = cluster;
   const { phase, ready, primary, lag, version, backup } = status;
   const problems = listClusterProblems(cluster);
+  const progress = listClusterProgress(cluster);
   const last = formatAge(backup?.last, nowMs);
   return (
     <li class="card">
@@ -81,6 +82,7 @@ function ClusterCard({
         <Fact name="Backup" value={last === undefined ? "none" : `${last} ago`} />
         <Fact name="MySQL" value={version ?? "unknown"} />
       </dl>
+      {progress.length > 0 && <p class="dim">{progress.join(" ")}</p>}
       {problems.length > 0 && <p class="waits">{problems.map(({ message }) => message).join(" ")}</p>}
     </li>
   );

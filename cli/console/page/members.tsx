@@ -45,10 +45,10 @@ export function MemberTopology({ cluster, live, nowMs }: TopologyProps): JSX.Ele
 }
 
 function formatReplicationLabel(
-  { lag, role, silentSince, ready }: Member,
+  { lag, role, silentSince, restartingSince, ready }: Member,
   live: LiveMemberMetrics | undefined,
 ): string {
-  if (silentSince !== undefined) return "no reply";
+  if (silentSince !== undefined) return restartingSince === undefined ? "no reply" : "restarting";
   if (role === "witness") return "voting";
   const ms = live?.lagMs;
   if (ms !== undefined) return ms < 1_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`;
@@ -63,12 +63,14 @@ interface MemberCardProps {
 }
 
 function MemberCard({ member, role, live, nowMs }: MemberCardProps): JSX.Element {
-  const { name, ready, phase, silentSince, node, zone, errant } = member;
-  const state = silentSince === undefined ? phase : `unresponsive for ${formatAge(silentSince, nowMs)}`;
+  const { name, ready, phase, silentSince, restartingSince, node, zone, errant } = member;
+  const isRestarting = restartingSince !== undefined;
+  const state =
+    silentSince === undefined || isRestarting ? phase : `unresponsive for ${formatAge(silentSince, nowMs)}`;
   return (
     <article class={`member ${role === "primary" ? "primary" : ""}`} aria-label={`${name}, ${role}`}>
       <h3>
-        <StatusDot tone={ready ? "good" : "bad"} />
+        <StatusDot tone={ready ? "good" : isRestarting ? "busy" : "bad"} />
         {name}
         <span class="role">{role}</span>
       </h3>

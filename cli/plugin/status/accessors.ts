@@ -1,6 +1,7 @@
 /** Status helpers shared with the console's page, which cannot import Node.js modules. */
 import type { StoredKubeEvent } from "../../../lib/kube/events";
 import type { ResourceListResult } from "./clusterResources";
+import { formatShortDuration } from "../framework/times";
 
 /** Returns no items if the list could not be read. */
 export const getVisibleItems = <T>(seen: ResourceListResult<T>): readonly T[] =>
@@ -21,4 +22,19 @@ export function formatVolumeSize(quantity: string): string {
   if (gibibytes < 1) return quantity;
   const [value, unit] = gibibytes < 1_024 ? [gibibytes, "Gi"] : [gibibytes / 1_024, "Ti"];
   return `${Number(value.toFixed(value < 100 ? 1 : 0))}${unit}`;
+}
+
+/** Shorter outages are shown in milliseconds. */
+const LONG_OUTAGE_MS = 10_000;
+
+export function formatWriteOutage({
+  outage,
+  outageIsMinimum,
+}: {
+  readonly outage?: string;
+  readonly outageIsMinimum?: boolean;
+}): string | undefined {
+  if (outage === undefined) return undefined;
+  const ms = Number.parseFloat(outage);
+  return `${outageIsMinimum ? "at least " : ""}${ms >= LONG_OUTAGE_MS ? formatShortDuration(ms) : outage}`;
 }

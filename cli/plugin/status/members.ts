@@ -14,6 +14,7 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> 
   ready: true,
   phase: true,
   silentSince: true,
+  restartingSince: true,
   lag: true,
   executed: true,
   errant: true,
@@ -71,12 +72,12 @@ function describeMemberState(
   member: MySQLClusterStatusMembersItem,
   { nowMs, wanted }: { readonly nowMs: number; readonly wanted: string | undefined },
 ): string {
-  const { phase, silentSince, errant, revision, lastEnd } = member;
+  const { phase, silentSince, restartingSince, errant, revision, lastEnd } = member;
   const others = Object.entries(member).filter(([name]) => !(name in KNOWN_FIELDS));
+  const [absence, since] =
+    restartingSince === undefined ? ["unresponsive", silentSince] : ["restarting", restartingSince];
   const parts = [
-    ...(silentSince === undefined
-      ? []
-      : [`unresponsive for ${formatAge(silentSince, nowMs) ?? UNKNOWN_PLACEHOLDER}`]),
+    ...(since === undefined ? [] : [`${absence} for ${formatAge(since, nowMs) ?? UNKNOWN_PLACEHOLDER}`]),
     ...(phase === undefined ? [] : [phase]),
     ...describeRecentExit(lastEnd, nowMs),
     ...(errant ? [`errant transactions: ${errant}`] : []),

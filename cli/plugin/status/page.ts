@@ -15,9 +15,9 @@ import {
 import type { ClusterWithRelatedResources, ResourceListResult } from "./clusterResources";
 import { buildReplicationSourceRows } from "./replicationSource";
 import { formatRecentEvents, formatRunningActions } from "./activity";
-import { getVisibleItems, getClusterPhaseTone } from "./accessors";
+import { formatWriteOutage, getVisibleItems, getClusterPhaseTone } from "./accessors";
 import { formatMemberTable } from "./members";
-import { isUnknownConditionType, listClusterProblems } from "./problems";
+import { isUnknownConditionType, listClusterProblems, listClusterProgress } from "./problems";
 
 /** The status fields that this version knows. The type ensures that none is missing. */
 const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
@@ -46,6 +46,7 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   volumes: true,
   proxy: true,
   commits: true,
+  unavailableSince: true,
   lastFailover: true,
   backup: true,
   restored: true,
@@ -62,7 +63,7 @@ export function formatClusterStatus(facts: ClusterWithRelatedResources, paint: T
     ...formatMemberTable(cluster, facts.nowMs, paint),
     ...formatSection("Problems", formatProblems(facts, paint), paint),
     ...formatSection("Pending changes", cluster.status?.pending ?? [], paint),
-    ...formatSection("In progress", formatRunningActions(facts), paint),
+    ...formatSection("In progress", [...listClusterProgress(cluster), ...formatRunningActions(facts)], paint),
     ...formatSection("Additional status from a newer controller", formatUnknownStatus(cluster), paint),
     ...formatSection("Events", formatRecentEvents(facts), paint),
     ...formatSection("Not shown", formatHiddenResources(facts), paint),
@@ -83,7 +84,7 @@ function buildSummaryRows(facts: ClusterWithRelatedResources, paint: TextColouri
     ["Cluster", `${metadata.namespace}/${metadata.name}`],
     ["Status", formatPhase(cluster, paint)],
     ["MySQL", formatMysqlVersion(status)],
-    ["Primary", ifReported(formatPrimary(status))],
+    ["Primary", ifReported(formatPrimary(status, nowMs))],
     ...(status.commits === undefined ? [] : [["Commits", status.commits] as const]),
     ...buildReplicationSourceRows(status),
     ...buildProxyRow(status),
@@ -120,20 +121,24 @@ const formatMysqlVersion = ({ version, image }: MySQLClusterStatus): string | un
 const buildProxyRow = ({ proxy }: MySQLClusterStatus): readonly Row[] =>
   proxy === undefined ? [] : [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} ready`]];
 
-function formatPrimary({ primary, term, endpoints }: MySQLClusterStatus): string {
-  if (primary === undefined) return "none";
+function formatPrimary(
+  { primary, term, endpoints, unavailableSince }: MySQLClusterStatus,
+  nowMs: number,
+): string {
+  const age = formatAge(unavailableSince, nowMs);
+  if (primary === undefined) return age === undefined ? "none" : `none for ${age}`;
   const where = endpoints?.primary === undefined ? "" : `, at ${endpoints.primary}`;
   return `${primary}${where}${term === undefined ? "" : ` (term ${term})`}`;
 }
 
 function formatLastFailover({ lastFailover }: MySQLClusterStatus, nowMs: number): string {
   if (lastFailover === undefined) return "none";
-  const { at, from, to, reason, outage, discarded } = lastFailover;
+  const { at, from, to, reason, discarded } = lastFailover;
   return [
     formatTimestampWithAge(at, nowMs) ?? UNKNOWN_PLACEHOLDER,
     ...(from === undefined && to === undefined ? [] : [`${from ?? "?"} to ${to ?? "?"}`]),
     ...(reason === undefined ? [] : [reason]),
-    `write downtime ${outage ?? UNKNOWN_PLACEHOLDER}`,
+    `write downtime ${formatWriteOutage(lastFailover) ?? UNKNOWN_PLACEHOLDER}`,
     ...(discarded ? [`discarded transactions: ${discarded}`] : []),
   ].join(", ");
 }

@@ -25,6 +25,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Creating: NO_ACTION,
   Scaling: NO_ACTION,
   Updating: NO_ACTION,
+  Restarting: NO_ACTION,
   Restoring: NO_ACTION,
   Growing: NO_ACTION,
   Lagging: NO_ACTION,
@@ -78,6 +79,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   RestoreFailed: FIX_REPORTED,
   InitFailed: FIX_REPORTED,
   StartupFailed: FIX_REPORTED,
+  OutOfMemory: "raise spec.resources.limits.memory",
   PlainTablespaces: "encrypt or drop the listed tables",
   FinalBackup: "if the final backup is failing, fix the cause or skip it (docs/backup.md)",
   VersionEnding: "upgrade MySQL by changing spec.version",
@@ -97,7 +99,19 @@ export interface ClusterProblem {
 export const isUnknownConditionType = ({ type }: Pick<MySQLClusterStatusConditionsItem, "type">): boolean =>
   !(type in CONDITION_REASONS);
 
-export function listClusterProblems({ status: { conditions = [] } = {} }: MySQLCluster): ClusterProblem[] {
+/** A final backup is the only work in progress that may need the user. */
+const isProgress = ({ type, reason }: MySQLClusterStatusConditionsItem): boolean =>
+  type === "Reconciling" ? reason !== HEALTHY_REASON && reason !== "FinalBackup" : reason === "Restarting";
+
+/** Describes the changes that are proceeding normally, and whether they interrupt writes. */
+export const listClusterProgress = ({ status: { conditions = [] } = {} }: MySQLCluster): string[] =>
+  conditions
+    .filter((one) => (one.type === "Available" || one.type === "Reconciling") && isProgress(one))
+    .map(({ message }) => message);
+
+export function listClusterProblems({
+  status: { phase, conditions = [] } = {},
+}: MySQLCluster): ClusterProblem[] {
   // Many conditions of a stopped cluster are Unknown, which is expected and not a problem.
   const candidates = conditions.filter(
     (one) => !isUnknownConditionType(one) && one.reason !== HEALTHY_REASON,
@@ -107,7 +121,8 @@ export function listClusterProblems({ status: { conditions = [] } = {} }: MySQLC
   const isRepeated = (one: MySQLClusterStatusConditionsItem): boolean =>
     one.type === "Ready" && bad.some(({ type, reason }) => type !== "Ready" && reason === one.reason);
   return bad
-    .filter((one) => !isRepeated(one))
+    .filter((one) => !isRepeated(one) && !isProgress(one))
+    .filter(({ reason }) => reason !== "RestartPending" || phase !== "Updating")
     .map(({ type, reason, message, lastTransitionTime }) => ({
       conditionType: type,
       reason,

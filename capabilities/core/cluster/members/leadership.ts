@@ -42,15 +42,13 @@ export const wasElectedAfterTerm = (leader: MemberStatus, recorded: string | und
 export const wasElectedInNextTerm = (leader: MemberStatus, recorded: string | undefined): boolean =>
   recorded !== undefined && leader.term === Number(recorded) + 1;
 
-/**
- * Measures from the start of the election, or the failure that caused it, until the new primary was writable.
- */
-export const computeFailoverOutageMs = ({ phasesMs }: FailoverRecord): number =>
-  Object.values(phasesMs).reduce((sum, ms) => sum + ms, 0);
+/** Measures from the start of the election until the new primary was writable. */
+export const getElectionDurationMs = ({ phasesMs }: FailoverRecord): number =>
+  phasesMs["total"] ?? Object.values(phasesMs).reduce((sum, ms) => sum + ms, 0);
 
 /** Returns undefined if the member's last failover record belongs to another term. */
-export const getCurrentTermOutageMs = ({ lastFailover, term }: MemberStatus): number | undefined =>
-  lastFailover?.term === term ? computeFailoverOutageMs(lastFailover) : undefined;
+export const getCurrentTermElectionMs = ({ lastFailover, term }: MemberStatus): number | undefined =>
+  lastFailover?.term === term ? getElectionDurationMs(lastFailover) : undefined;
 
 /** Falls back to the first instance if none reports having been the primary. */
 export function findLastPrimary(instances: readonly ObservedInstance[]): ObservedInstance | undefined {

@@ -20,6 +20,7 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
 } from "./facts";
+import { describeRestarts } from "./plannedRestarts";
 import { isAwaitingInitialAccounts, describeInstanceStates } from "./progress";
 import { isRollingRestartActive, listMembershipChanges } from "./scaling";
 import { isClusterStarting, describeClusterStart, buildStoppingCondition } from "./stopped";
@@ -115,8 +116,8 @@ function buildReconcilingCondition(facts: ClusterStatusContext): ConditionFindin
   if (isClusterStarting(cluster, members)) return busy("Updating", describeClusterStart(members));
   const changes = listMembershipChanges(facts);
   if (changes.length > 0) return busy("Scaling", `${changes.join(". ").slice(0, 500)}.`);
-  const step = describeRollout(observed);
-  return step === undefined
+  const step = describeRollout(observed) ?? describeRestarts(facts);
+  return step === ""
     ? falseCondition("Reconciling", HEALTHY_REASON, "No changes are in progress.")
     : busy("Updating", step);
 }
@@ -148,7 +149,8 @@ function buildStalledCondition(
       falseCondition(
         "Stalled",
         HEALTHY_REASON,
-        describeLongWaits(all, facts) ?? "Nothing is blocking progress.",
+        [facts.apiErrors, describeLongWaits(all, facts)].filter(Boolean).join(" ") ||
+          "Nothing is blocking progress.",
       )
     );
   const text = describeBlockedDeletion(cluster);

@@ -36,6 +36,8 @@ export interface ClusterStatusContext {
   readonly formerClusterIds: readonly string[];
   readonly initialised: boolean;
   readonly blocker?: ReconcileBlocker;
+  /** Describes the API requests that failed in this reconcile. */
+  readonly apiErrors?: string;
   readonly settings: ControllerSettings;
   readonly now: Date;
 }

@@ -53,7 +53,7 @@ test("populates exactly the status fields that the CRD describes", () => {
   const discarded = { at, gtids: "a:1", how: "rewind" } as const;
   const disk = { freeBytes: 1e9, totalBytes: 2e9 };
   const quorum = { voters: 3, needed: 2, alive: 2 };
-  const lastEnd = { at, how: "ended by itself: code 1", errors: ["[ERROR] x"] };
+  const lastEnd = { at, how: "ended by itself: code 1", errors: ["[ERROR] x"], reason: "OutOfMemory" };
   const site = { phase: "follows", epoch: 1, writer: "d", lagMs: 12, isCurrent: true, givenUp: "a:7" };
   const own = { lastEnd, executed: "a:1-9", lagMs: 3, disk, mysqlVersion: "9.7.4" };
   const observed: Partial<ObservedClusterState> = {
@@ -97,7 +97,11 @@ test("populates exactly the status fields that the CRD describes", () => {
   };
   const ids = { clusterId: "c", formerClusterIds: ["b"], initialised: true };
   // shop-2 has responded before.
-  const former = { members: [{ name: "shop-2", role: "replica" as const, ready: true }] };
+  const former = {
+    members: [
+      { name: "shop-2", role: "replica" as const, ready: true, restartingSince: "2026-11-21T11:59:00Z" },
+    ],
+  };
   const approvals = [{ action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada" }];
   const cluster = { ...buildSampleCluster(), status: { ...former, access: { approvals } } };
   const status = computeTestClusterStatus(cluster, {
@@ -118,6 +122,16 @@ test("populates exactly the status fields that the CRD describes", () => {
       now: new Date(at),
     },
   );
-  const filled = listPopulatedPaths({ ...withAccessApprovals(cluster, status), bootstrapError });
+  const { unavailableSince } = computeTestClusterStatus(cluster, {
+    ...ids,
+    observed: { instances: [] },
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    now: new Date(at),
+  });
+  const filled = listPopulatedPaths({
+    ...withAccessApprovals(cluster, status),
+    bootstrapError,
+    unavailableSince,
+  });
   expect([...new Set(filled)].sort()).toEqual(wanted.sort());
 });

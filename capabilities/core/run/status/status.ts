@@ -14,6 +14,7 @@ import type { ObservedClusterState } from "../observed";
 import { buildClusterConditions } from "./conditions";
 import type { ReconcileBlocker, ClusterStatusContext, ClusterPhase, ClusterStatus } from "./facts";
 import { listPendingChanges } from "./pending";
+import { isOnlyRestarting, isUnavailableForRestart } from "./plannedRestarts";
 import { isRollingRestartActive, describeScalingWait } from "./scaling";
 import { isAwaitingInitialAccounts } from "./progress";
 import { isClusterStarting } from "./stopped";
@@ -84,7 +85,7 @@ function areVotersBlocked({ observed, refusal }: ClusterStatusInput): boolean {
 export function determineClusterPhase(
   cluster: DefaultedCluster,
   members: ClusterMembers,
-  { initialised, blocker, observed }: Pick<ClusterStatusInput, "initialised" | "blocker" | "observed">,
+  { initialised, blocker, observed, now }: ClusterStatusInput,
 ): ClusterPhase {
   const { spec } = cluster;
   if (isClusterBeingDeleted(cluster)) return "Deleting";
@@ -93,6 +94,8 @@ export function determineClusterPhase(
   if (observed.restoring && !blocker) return getBootstrapPhase(observed.restoring);
   if (!initialised) return blocker ? "Failed" : "Creating";
   if (isAwaitingInitialAccounts(cluster, members)) return "Creating";
+  const isRestarting = members.leader ? isOnlyRestarting : isUnavailableForRestart;
+  if (isRestarting({ cluster, members, observed, now })) return "Updating";
   return members.leader ? getPhaseWithPrimary(members, observed) : getPhaseWithoutPrimary(cluster, members);
 }
 

@@ -1,0 +1,67 @@
+/** Reports unexpected exits of mysqld, from what its agent and Kubernetes know about them. */
+import type { ClusterEvent } from "../../../api/kinds/events";
+import { OUT_OF_MEMORY_EXIT } from "../../../api/wire/startFailure";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import type { ClusterStatusChange } from "../../core/run/reconciler";
+import {
+  joinInstanceNames,
+  stalledCondition,
+  type ClusterStatus,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+
+type LastExit = NonNullable<ClusterStatus["members"]>[number]["lastEnd"];
+
+/** Kubernetes limits an event's message to 1,024 characters. */
+const MAX_EVENT_MESSAGE_LENGTH = 1_000;
+/** A supervisor records an exit that it did not witness within this time of its container's start. */
+const SUPERVISOR_START_MS = 10_000;
+const MEMORY_REMEDY = "Raise spec.resources.limits.memory, or reduce the buffer sizes in spec.config.";
+
+/** The exit stays in the status while the agent is away, so that it does not look new when the agent returns. */
+export function getLastMysqldExit(instance: ObservedInstance, { cluster }: ClusterStatusContext): LastExit {
+  const known = cluster.status?.members?.find(({ name }) => name === instance.name)?.lastEnd;
+  const found = findLastExit(instance);
+  if (known?.at === undefined || found?.at === undefined) return found ?? known;
+  if (found.at === known.at) return known.reason === undefined ? found : known;
+  return Date.parse(found.at) < Date.parse(known.at) ? known : found;
+}
+
+/** If the kernel kills the whole container, as it does with cgroup v2, only Kubernetes knows the cause. */
+function findLastExit({ pod, member }: ObservedInstance): LastExit {
+  const reported = member?.lastEnd;
+  if (pod?.oomKill === undefined) return reported;
+  const { at, restartedAt } = pod.oomKill;
+  // Older supervisors record no exits. Any other has been asked by the time that its member is ready.
+  if (reported === undefined || Date.parse(reported.at) < Date.parse(at))
+    return member?.ready === true ? { at, errors: [], ...OUT_OF_MEMORY_EXIT } : reported;
+  const isLaterExit =
+    restartedAt !== undefined && Date.parse(reported.at) > Date.parse(restartedAt) + SUPERVISOR_START_MS;
+  return isLaterExit ? reported : { ...reported, ...OUT_OF_MEMORY_EXIT };
+}
+
+/** Reports Stalled while a lack of memory keeps an instance from starting. */
+export function buildOutOfMemoryConditions({ members }: ClusterStatusContext): readonly ConditionFinding[] {
+  const starved = members.all.filter(({ pod, member }) =>
+    member
+      ? !member.ready && member.causeReason === "OutOfMemory"
+      : pod?.oomKill !== undefined && pod.oomKill.restartedAt === undefined,
+  );
+  if (starved.length === 0) return [];
+  const message = `mysqld on ${joinInstanceNames(starved)} ${OUT_OF_MEMORY_EXIT.how}. ${MEMORY_REMEDY}`;
+  return [stalledCondition("OutOfMemory", message)];
+}
+
+/** The event includes mysqld's last errors, because the log may disappear with the container. */
+export function buildMysqldExitEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+  return (after.members ?? []).flatMap(({ name, lastEnd }) => {
+    const former = before?.members?.find((one) => one.name === name);
+    // Without a previous status for the member, the exit may be an old one.
+    if (former === undefined || lastEnd === undefined || former.lastEnd?.at === lastEnd.at) return [];
+    const { how = "", errors = [], reason } = lastEnd;
+    const logged = errors.length === 0 ? "It logged no errors." : `Last errors: ${errors.join(" | ")}`;
+    const message = `mysqld on ${name} ${how}. ${reason === "OutOfMemory" ? MEMORY_REMEDY : logged}`;
+    return [{ reason: "MysqldEnded", message: message.slice(0, MAX_EVENT_MESSAGE_LENGTH) }];
+  });
+}
