@@ -51,7 +51,7 @@ const AGENT_LAYERS =
   );
 
 /** The development tools, lowest first. The other scripts may import all of them. */
-const TOOL_LAYERS = ["scripts/lib/", "scripts/images/", "sandbox/"];
+const TOOL_LAYERS = ["scripts/lib/", "scripts/images/", "sandbox/", "test/kit/"];
 
 const rules = [
   { name: "no cycles", from: {}, to: { circular: true } },
@@ -78,14 +78,9 @@ const rules = [
   allowOnly("cli/", CLIENTS),
   ...TOOL_LAYERS.map((layer, index) => ({
     name: `layer ${layer}`,
-    from: { path: `^${layer}`, pathNot: TEST_CODE },
+    from: { path: `^${layer}`, pathNot: "\\.test\\.ts$" },
     to: { path: "^(scripts|sandbox|test)/", pathNot: startsWith(TOOL_LAYERS.slice(0, index + 1)) },
   })),
-  {
-    name: "the test kit is independent of the tests",
-    from: { path: "^test/kit/", pathNot: "\\.test\\.ts$" },
-    to: { path: "^test/(?!kit/)" },
-  },
 
   ...orderLayers("api/", ["generated", "kinds", "mysql", "wire", "plan"]),
   ...orderLayers("agent/", AGENT_LAYERS),

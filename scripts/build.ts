@@ -29,7 +29,7 @@ import {
   type KubernetesManifest,
   type InstallBuildOutputs,
 } from "../cli/install/buildManifests";
-import { CHECKOUT_ROOT } from "./lib/directories";
+import { CHECKOUT_ROOT, INSTALL_MANIFEST_FILE } from "./lib/directories";
 import { listPodProgramSourceFiles, listModuleSourceFiles } from "./lib/sourceFiles";
 import { reportScriptFailure } from "./lib/fail";
 
@@ -40,7 +40,6 @@ const GENERATED_FILE = join(DIST, "pepr-build.yaml");
 const BUNDLE_FILE = join(DIST, OUTPUTS.bundle);
 /** The agent bundle in the image, if the image was built in this checkout. */
 const AGENT_BUNDLE = join(DIST, "agent", "agent.js");
-export const INSTALL_MANIFEST_FILE = join(DIST, "porpoise.yaml");
 const CHART_DIRECTORY = join(DIST, "porpoise-chart");
 /** A build takes half a minute on an idle machine. */
 const BUILD_TIMEOUT_MS = 900_000;

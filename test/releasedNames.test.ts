@@ -22,6 +22,9 @@ const REMOVED_NAMES: Readonly<Record<string, string>> = {
   NotSupported: "the condition of kinds that were not implemented; all kinds are implemented now",
 };
 
+/** TypeScript types that the pattern for reasons also matched. No release reported them as reasons. */
+const RECORDED_TYPE_NAMES = ["reasons: BadReason", "reasons: Condition", "reasons: Observed"];
+
 /** scripts/chart.ts generates the chart values for the images. */
 const imageValues = Object.values(COMPONENT_IMAGES).map(({ value }) => `values.${value}`);
 
@@ -43,7 +46,7 @@ test.each(["23bafbb", "c43395c4", "182b52a9"])("every public name of %s still ex
       .filter((word) => !known.has(word) && !(word in REMOVED_NAMES))
       .map((word) => `${sort}: ${word}`);
   });
-  expect(gone).toEqual([]);
+  expect(gone.filter((name) => !RECORDED_TYPE_NAMES.includes(name))).toEqual([]);
 });
 
 test("the Secrets still have the keys of release 0.2.0", () => {

@@ -3,6 +3,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
 import { getServiceMysqlPort, SERVICE_DEFINITIONS } from "../../../api/plan/services";
 import { isStopRequested } from "../../core/cluster/cluster";
+import { formatTermPhrase } from "../../core/cluster/members/leadership";
 import type { Reconciler } from "../../core/run/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
 import {
@@ -80,6 +81,6 @@ function reportUnpublishedPrimary({
   const before = findClusterCondition(cluster.status, "Available");
   const reason = before?.reason === "Stopped" ? "Stopped" : "NotPublished";
   const service = resourceNames.primaryService(cluster.metadata.name);
-  const text = `${writer.name} is the primary in term ${writer.term}, but Service ${service} does not route to it: ${why}`;
+  const text = `${writer.name} is the primary ${formatTermPhrase(writer)}, but Service ${service} does not route to it: ${why}`;
   return [falseCondition("Available", reason, text)];
 }

@@ -31,6 +31,6 @@ export async function assertDataKeyMatches(
     if (file !== undefined && (await isSealedWithKey(key, parseEncryptionKey(file, keyName)))) return;
   }
   throw new Error(
-    `key ${keyName} cannot decrypt ${path}, which was encrypted with a different key. Add that key to the Secret as ${encryption.key}.former`,
+    `the encryption key in Secret ${encryption.secretName} (entry "${encryption.key}") cannot decrypt ${path}, which was encrypted with a different key. Add that key to the Secret as ${encryption.key}.former`,
   );
 }

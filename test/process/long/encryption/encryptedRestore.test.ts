@@ -200,7 +200,7 @@ test("an in-place restore can be reverted after the key was replaced and the old
 
 test("restores an older backup in place with the previous key, and restarts after the restore is accepted", async () => {
   const wrongKeyError =
-    /^key key of Secret shop-keyring cannot decrypt .*, which was encrypted with a different key\. Add that key/;
+    /^the encryption key in Secret shop-keyring \(entry "key"\) cannot decrypt .*, which was encrypted with a different key\. Add that key/;
   expect((await prepare()).result).toEqual({ error: expect.stringMatching(wrongKeyError) });
   await cluster.writeKey({ current: SECOND_KEY, former: FIRST_KEY });
   expect(await prepare()).toMatchObject({ code: 0 });
