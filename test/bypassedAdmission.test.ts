@@ -172,7 +172,9 @@ describe("a change that bypassed admission is validated against the existing res
     const allowed = { metadata: { annotations: { "porpoise.dev/allow": "downgrade" } } };
     await world.kube.patch({ ...world.cluster(), name: "shop", namespace: "retail" }, allowed);
     await world.run();
-    expect(world.condition("Stalled").message).toBe("spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.");
+    expect(world.condition("Stalled").message).toBe(
+      "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
+    );
     world.applySpec({ version: "9.7.3", image: "corp/mysql:9.7.3" });
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");

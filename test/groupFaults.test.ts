@@ -64,30 +64,32 @@ const reasonOf = (order: GroupAction): string => ("reason" in order ? order.reas
 test("a partitioned member closes itself while the group continues", () => {
   expect(next(out(C, 9, { standing: "lost" }), [])).toEqual({
     do: "close",
-    reason: "hears less than half of its group",
+    reason: "rejecting clients because a majority of the group is unreachable",
   });
   expect(next(inside(A, 9), [inside(B, 9)])).toEqual({ do: "open" });
   // After leaving the group, the member still assumes that others may have later commits.
-  expect(reasonOf(next(out(C, 9), []))).toMatch(/^waits for shop-0, shop-1: the last commits may be there/);
+  expect(reasonOf(next(out(C, 9), []))).toMatch(
+    /^waiting for shop-0, shop-1, which may have the only copy of the last commits/,
+  );
 });
 
 test("a slow recovery keeps its bootstrap member, and no member joins a group with less data", () => {
   const chosen = buildBootstrapVote(A, 4);
   const agreed = { term: 4, agreedTo: A, group: chosen.group };
   // B and C have voted for A, which is unresponsive while it bootstraps.
-  expect(reasonOf(next(out(B, 9, agreed), [out(C, 9, agreed)]))).toMatch(/^waits for shop-0/);
+  expect(reasonOf(next(out(B, 9, agreed), [out(C, 9, agreed)]))).toMatch(/^waiting for shop-0/);
   const asking = out(C, 9, { asks: { term: 5, since: { term: 3, view: 7 }, needed: [B, C] } });
   expect(decideBootstrapVote(out(B, 9, agreed), [heard(asking)], NOW)).toBeUndefined();
   // A member never joins a group that has fewer transactions.
   expect(reasonOf(next(out(B, 9), [inside(A, 2, [A])]))).toBe(
-    `holds ${UUID}:3-9, which the group lacks; stays out of it, and keeps its data`,
+    `diverged: has errant transactions ${UUID}:3-9; staying out of the group to preserve them`,
   );
 });
 
 test("a group is not bootstrapped with fewer transactions than the cluster last reported", () => {
   const others = [out(B, 5), out(C, 5)];
   expect(reasonOf(next(out(A, 5), others, { published: rows(9) }))).toBe(
-    `would begin with less than the cluster was seen to hold: all lack ${UUID}:6-9`,
+    `cannot bootstrap the group because all members are missing transactions that the cluster had: ${UUID}:6-9`,
   );
   expect(next(out(A, 5), others, { published: rows(5) }).do).toBe("ask");
 });
@@ -109,11 +111,13 @@ test("after a complete outage, the GTID sets determine the bootstrap member", ()
     do: "ask",
     request: { needed: [A, B, C] },
   });
-  expect(reasonOf(next(out(A, 7), [out(B, 9), out(C, 8)]))).toMatch(/^waits for shop-1, which has most/);
+  expect(reasonOf(next(out(A, 7), [out(B, 9), out(C, 8)]))).toMatch(
+    /^waiting for shop-1, which has the most transactions/,
+  );
   // If no member has all transactions, an administrator must decide.
   const [odd, even] = [`${UUID}:1-5:7`, `${UUID}:1-6`];
   expect(reasonOf(next(out(A, 0, { has: odd }), [out(B, 0, { has: even }), out(C, 5)]))).toMatch(
-    /^sees no member that has all that the others have: shop-1 has .*:6, which shop-0 lacks/,
+    /^cannot bootstrap the group because no member has all transactions: shop-1 has .*:6, which shop-0 is missing/,
   );
 });
 
@@ -121,11 +125,9 @@ test("a minority leaves its group before the most advanced member bootstraps a n
   const rest = out(A, 9, { standing: "lost" });
   expect(next(rest, [out(B, 8), out(C, 8)])).toEqual({
     do: "leave",
-    reason: "most members are in no group any more",
+    reason: "leaving the group because a majority of members is no longer in it",
   });
-  expect(reasonOf(next(out(B, 8), [rest, out(C, 8)]))).toBe(
-    "waits for shop-0 to leave what is left of the group",
-  );
+  expect(reasonOf(next(out(B, 8), [rest, out(C, 8)]))).toBe("waiting for shop-0 to leave the previous group");
   expect(next(out(A, 9), [out(B, 8), out(C, 8)]).do).toBe("ask");
 });
 
@@ -148,14 +150,16 @@ test("bootstrap waits for a member with unknown data, but not for one that is cl
   expect(next(out(A, 9), [out(B, 9), copying])).toMatchObject({ do: "ask", request: { needed: [A, B, C] } });
   const asking = heard(out(A, 9, { asks: { term: 4, since: { term: 3, view: 7 }, needed: [A, B, C] } }));
   expect(decideBootstrapVote(copying, [asking], NOW)).toMatchObject({ to: A });
-  expect(reasonOf(next(out(A, 9), [out(B, 9), lost]))).toMatch(/^waits for shop-2: the last commits/);
+  expect(reasonOf(next(out(A, 9), [out(B, 9), lost]))).toMatch(
+    /^waiting for shop-2, which may have the only copy of the last commits/,
+  );
   expect(decideBootstrapVote(lost, [asking], NOW)).toBeUndefined();
 });
 
 test("a stopped group cluster starts in the same way as after an outage", () => {
   const others = [out(B, 9), out(C, 9)];
   expect(reasonOf(next(out(A, 9), others, { stopped: true }))).toBe(
-    "the cluster is stopped: no group begins",
+    "not bootstrapping the group because the cluster is stopped",
   );
   expect(next(out(A, 9), others).do).toBe("ask");
 });
@@ -165,17 +169,19 @@ test("a restarted member joins the existing group", () => {
   const there = [inside(B, 9, [B, C]), inside(C, 9, [B, C])].map((one) => ({ ...one, group }));
   expect(next(out(A, 9), there)).toEqual({ do: "join" });
   // The member waits while the group still lists its previous process.
-  expect(reasonOf(next(out(A, 9), [inside(B, 9)]))).toBe("waits until the group has noticed its former end");
+  expect(reasonOf(next(out(A, 9), [inside(B, 9)]))).toBe(
+    "waiting for the group to expel this member's previous mysqld",
+  );
 });
 
 test("a member does not act on changing or outdated reports", () => {
   const others = [heard(out(B, 9), { since: NOW - 100 }), heard(out(C, 9))];
   const order = decideGroupAction({ self: out(A, 9), others, wanted: WANTED, now: NOW });
-  expect(reasonOf(order)).toBe("has just heard news of the others");
+  expect(reasonOf(order)).toBe("waiting for the state of the other members to stabilise");
   // Outdated reports are ignored.
   const old = others.map((one) => ({ ...one, at: NOW - 60_000 }));
   expect(reasonOf(decideGroupAction({ self: out(A, 9), others: old, wanted: WANTED, now: NOW }))).toMatch(
-    /^waits for shop-1/,
+    /^waiting for shop-1/,
   );
 });
 

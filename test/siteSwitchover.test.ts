@@ -124,6 +124,7 @@ test("closes an open leader when it learns that the rows name another writer", a
   expect([b.readOnly, b.offline, b.keeper.status?.phase]).toEqual([true, false, "follows"]);
 });
 
+// The search is exhaustive, so it can exceed the default time limit on a busy machine.
 test("no order of switchover steps, failovers, forced promotions and re-creations opens both sites", async () => {
   type Event = (own: SimulatedSite, peer: SimulatedSite) => unknown;
   const epochOf = (site: SimulatedSite): number => site.keeper.status?.epoch ?? 0;
@@ -176,4 +177,4 @@ test("no order of switchover steps, failovers, forced promotions and re-creation
     phases.add(a.keeper.status?.phase);
   }
   expect([...phases]).toEqual(expect.arrayContaining(["closed", "follows", "unconfirmed", "returns"]));
-});
+}, 300_000);

@@ -63,7 +63,9 @@ describe("operations", () => {
       "Queued",
       "Running 1/2: Opening the new primary for writes: Waiting for a new primary.",
     ]);
-    expect(out).toBe("shop-0 -> shop-2 in term 2; open 0.21 s after the election began.\n");
+    expect(out).toBe(
+      "Switched over from shop-0 to shop-2 in term 2. Writes resumed 0.21 s after the election began.\n",
+    );
     expect(code).toBe(0);
   });
 
@@ -163,6 +165,8 @@ test("an in-place restore prints each step once and reports the Job's error", as
   };
   const { err, code } = await person.runCommand("restore", "shop", "--yes");
   expect(err.match(/fetching/g)).toHaveLength(1);
-  expect(err).toContain("error: Failed to prepare the restored data: x needs 3 GiB, and the volume has 1 GiB free.");
+  expect(err).toContain(
+    "error: Failed to prepare the restored data: x needs 3 GiB, and the volume has 1 GiB free.",
+  );
   expect(code).toBe(1);
 });
