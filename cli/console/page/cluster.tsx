@@ -144,7 +144,8 @@ function Problems({
               <strong>{reason}</strong> {message}
             </p>
             <p class="dim">
-              {conditionType}, for {formatAge(since, nowMs) ?? "an unknown time"}. Action: {action}.
+              Reported by the {conditionType} condition for {formatAge(since, nowMs) ?? "an unknown time"}.
+              Action: {action}.
             </p>
           </li>
         ))}
