@@ -1,7 +1,7 @@
 /** Tests a switchover requested with a MySQLOperation. */
 import { expect } from "vitest";
 import { getPrimaryAndTerm } from "../../kit/faults/incident";
-import { runExampleOperation } from ".";
+import { runExampleOperation } from "../operations";
 import { clusterTest, runUnderWriteLoad, ensureHealthyCluster } from "../sharedCluster";
 import { checkWriteGap } from "../writeGap";
 
