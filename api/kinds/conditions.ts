@@ -24,6 +24,7 @@ export const CONDITION_REASONS = {
   Available: [
     "NoPrimary",
     "NoQuorum",
+    "CertificateMismatch",
     "NotPublished",
     "OneZone",
     "Fenced",
@@ -48,7 +49,7 @@ export const CONDITION_REASONS = {
   StorageHealthy: ["Filling", "Full", "Deleted", "GrowFailed"],
   Encrypted: ["PlainTablespaces"],
   Recoverable: ["NoStore", "ArchiveGap", "ArchiveBehind", "BackupOverdue", "BackupFailed"],
-  TLSValid: ["Expiring", "Expired", "SecretMissing", "SecretInvalid", "IssuerFailed"],
+  TLSValid: ["Expiring", "Expired", "SecretMissing", "SecretInvalid", "IssuerFailed", "CertificateMismatch"],
   Supported: ["VersionEnding", "VersionEnded"],
   Reconciling: ["Creating", "Scaling", "Updating", "Growing", "Restoring", "Promoting", "FinalBackup"],
   Stalled: [

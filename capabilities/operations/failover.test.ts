@@ -128,3 +128,12 @@ test("with quorum, failover enables failover.auto for the election and then rest
   expect(w.cluster().spec.failover?.auto).toBe(false);
   expect(w.agents.asked).toEqual([]);
 });
+
+test("quorum recovery explains that the survivor may still reach the former pod of an emptied member", async () => {
+  keepOnlyMembers("shop-0", "shop-1");
+  const emptied = { memberId: "shop-0.new", term: 0, configuration: undefined };
+  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, ...emptied });
+  requestFailover();
+  await w.run();
+  expect(w.getProgressMessage("help")).toMatch(/volume of shop-0 is empty.*former pod is still running/);
+});

@@ -18,6 +18,8 @@ import {
   type OperationSituation,
 } from "./decision";
 import type { OperationStepState } from "./status";
+import { hasEmptyRaftState } from "../core/cluster/members/votes";
+import { isQuorumHiddenByCertificates } from "../core/run/status/certificateMismatch";
 
 const ASSESS_LOSS_STEP = "ask what may be lost";
 const RECOVER_STEP = "go on alone";
@@ -115,8 +117,14 @@ async function recover(
   situation: OperationSituation,
   { told: recordedLoss }: Recover,
 ): Promise<OperationDecision<Recover>> {
+  // The survivor cannot reach these members either, and would discard their data.
+  if (isQuorumHiddenByCertificates(situation.members))
+    return retryOrFail(
+      situation,
+      "a majority is running, but its certificates do not match (see the TLSValid condition)",
+    );
   const plan = await fetchRecoveryPlan(context, situation);
-  if ("refused" in plan) return retryOrFail(situation, plan.refused);
+  if ("refused" in plan) return retryOrFail(situation, plan.refused + describeEmptiedVoters(situation));
   const { mayBeLost, token } = plan;
   if (situation.operation.spec.failover?.acceptDataLoss !== true)
     return rejectUnacceptedLoss(situation, mayBeLost);
@@ -130,6 +138,19 @@ async function recover(
   if (rejection !== undefined) return retryOrFail(situation, rejection);
   const waitsFor = `${getSurvivorName(situation)} to accept writes`;
   return { steps: buildSteps(["Succeeded", "Succeeded", "Running"], mayBeLost), waitsFor };
+}
+
+/**
+ * A force-deleted pod can keep running beside its empty replacement. The survivor then still counts it, and
+ * rightly so, because it can vote. Returns sentences to append to the survivor's rejection.
+ */
+function describeEmptiedVoters(situation: OperationSituation): string {
+  const { answers, missing } = situation.members;
+  const names = answers
+    .filter((one) => hasEmptyRaftState(one) && missing.includes(one.name))
+    .map(({ name }) => name);
+  if (names.length === 0) return "";
+  return `. The data volume of ${names.join(" and of ")} is empty. If ${getSurvivorName(situation)} counts such a member as reachable, its former pod is still running, and recovery is possible once that pod has stopped`;
 }
 
 function rejectUnacceptedLoss(situation: OperationSituation, loss: string): OperationDecision<Recover> {

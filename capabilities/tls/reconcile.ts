@@ -39,6 +39,7 @@ import {
 } from "../core/cluster/certificateRenewal";
 import type { Secret } from "../../lib/kube/objects";
 import { type ObservedClusterState, appendNameConflicts } from "../core/run/observed";
+import { isMatchingKeyPair } from "./keyPair";
 
 const LOOPBACK = "127.0.0.1";
 
@@ -59,6 +60,8 @@ interface LeafSpec {
 export async function reconcileTls(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { name, namespace, settings, cluster } = context;
   const authority = await ensureAuthority(context);
+  if (!isMatchingKeyPair(authority) && issuesAgentCertificate(context, authority))
+    return keepCertificates(context);
   const own = splitSubjectAltNames(cluster.spec.tls.sans);
   const server: LeafSpec = {
     secret: resourceNames.tlsSecret(name),
@@ -93,6 +96,23 @@ export async function reconcileTls(context: ReconcileContext): Promise<Partial<O
     ...(agentState.isGood && { credentials }),
     ...appendNameConflicts(context, foreign),
   };
+}
+
+/** A user who supplies the CA and every certificate does not have to supply the CA's key. */
+const issuesAgentCertificate = ({ secrets, name }: ReconcileContext, { isOwn }: Authority): boolean =>
+  isOwn || secrets.has(resourceNames.agentSecret(name));
+
+/**
+ * A damaged CA must not replace certificates that still work. It is not regenerated either, because clients
+ * trust it and the user may have a copy.
+ */
+async function keepCertificates({ secrets, name }: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const authorityProblem = `Secret ${resourceNames.caSecret(name)} does not hold a certificate in tls.crt with its private key in tls.key, so no certificate can be issued. Restore the Secret, or delete it to create a new CA.`;
+  const agent = secrets.get(resourceNames.agentSecret(name));
+  const credentials = agent && { ...readKeyPair(agent), authority: decodeSecretValue(agent, "ca.crt") };
+  const facts = credentials && (await inspectCertificate(credentials.certificate, credentials.authority));
+  if (!credentials || !facts || !isMatchingKeyPair(credentials)) throw new Error(authorityProblem);
+  return { credentials, tls: { notAfter: facts.notAfter, renewed: [], authorityProblem } };
 }
 
 /** Summarises mysqld's certificate for `status.tls`. */
@@ -188,7 +208,9 @@ async function ensureLeaf(
   const pair = readKeyPair(stored);
   const facts = await inspectCertificate(pair.certificate, authority.certificate);
   const found = findForeignObject(stored, buildSecret(context, leaf.secret, {}), "every pod");
-  const reason = filterRenewalCause(findRenewalCause(context, leaf, facts), found);
+  const reason = isMatchingKeyPair(pair)
+    ? filterRenewalCause(findRenewalCause(context, leaf, facts), found)
+    : "missing";
   if (reason === undefined && facts) {
     if (!found && !hasCurrentTrustBundle(stored, authority))
       await replaceCertificate(context, stored, { pair, authority });

@@ -12,6 +12,7 @@ import {
 import { reconcileCaRotation } from "./authority";
 import { reconcileExternalCertificate } from "./externalCertificate";
 import { reconcileTls } from "./reconcile";
+import { describeCertificateMismatch } from "../core/run/status/certificateMismatch";
 
 const CERT_MANAGER = "cert-manager.io/v1";
 const DAY_MS = 86_400_000;
@@ -67,6 +68,10 @@ function buildTlsValidCondition(facts: ClusterStatusContext): ConditionFinding {
     };
   const left = found.notAfter.getTime() - now.getTime();
   const until = found.notAfter.toISOString();
+  if (found.authorityProblem !== undefined)
+    return falseCondition("TLSValid", "SecretInvalid", found.authorityProblem);
+  const mismatch = describeCertificateMismatch(cluster.metadata.name, facts.members);
+  if (mismatch !== undefined) return falseCondition("TLSValid", "CertificateMismatch", mismatch);
   if (left <= 0)
     return falseCondition(
       "TLSValid",

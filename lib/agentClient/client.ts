@@ -159,6 +159,17 @@ export interface AgentClient {
 /** The agent's release does not support the request (api/wire/earlierReleases.ts). */
 export class AgentTooOldError extends Error {}
 
+/** The agent is running, but it and the controller do not trust the same CA. */
+export class AgentCertificateError extends Error {}
+
+const UNTRUSTED_CERTIFICATE_CODES: ReadonlySet<unknown> = new Set([
+  "CERT_SIGNATURE_FAILURE",
+  "DEPTH_ZERO_SELF_SIGNED_CERT",
+  "SELF_SIGNED_CERT_IN_CHAIN",
+  "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
+  "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
+]);
+
 /** The agent bundle of this release. */
 export interface AgentBundle {
   readonly code: Buffer;
@@ -414,8 +425,10 @@ export class HttpAgentClient implements AgentClient {
       timeoutMs,
       mostBytes,
     }).catch((error: unknown) => {
-      const isTimeout = (error as { readonly code?: unknown } | null)?.code === "ETIMEDOUT";
-      throw failed(isTimeout ? "the request timed out" : getErrorMessage(error));
+      const code = (error as { readonly code?: unknown } | null)?.code;
+      if (UNTRUSTED_CERTIFICATE_CODES.has(code))
+        throw new AgentCertificateError(failed(getErrorMessage(error)).message);
+      throw failed(code === "ETIMEDOUT" ? "the request timed out" : getErrorMessage(error));
     });
     // A 409 response carries a reason, for example that the agent has a newer generation or is not the
     // leader.

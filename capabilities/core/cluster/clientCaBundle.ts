@@ -13,7 +13,14 @@ export const CLIENT_CA_BUNDLE_KEY = "clients-ca.crt";
 /** Returns the bundle as PEM, or "" if the Secrets do not contain it. */
 export const getClientCaBundle = (secrets: ReadonlyMap<string, Secret>, cluster: string): string =>
   decodeSecretValue(secrets.get(resourceNames.tlsSecret(cluster)), CLIENT_CA_BUNDLE_KEY) ||
-  decodeSecretValue(secrets.get(resourceNames.caSecret(cluster)), "ca.crt");
+  readOwnCaBundle(secrets, cluster);
+
+/** If the CA Secret was overwritten with something else, clients get the bundle that the members still use. */
+function readOwnCaBundle(secrets: ReadonlyMap<string, Secret>, cluster: string): string {
+  const bundle = decodeSecretValue(secrets.get(resourceNames.caSecret(cluster)), "ca.crt");
+  if (bundle === "" || bundle.includes("-----BEGIN CERTIFICATE-----")) return bundle;
+  return decodeSecretValue(secrets.get(resourceNames.agentSecret(cluster)), "ca.crt") || bundle;
+}
 
 /**
  * If `<c>-tls` holds an externally issued certificate, no Porpoise component may rely on its CA to

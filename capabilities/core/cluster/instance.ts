@@ -76,6 +76,8 @@ export interface ObservedInstance {
   readonly dataInPod?: true;
   /** Why Kubernetes refuses to create the pod. */
   readonly refused?: PersistentApiRejection;
+  /** The pod is running, but the controller has no TLS credentials that match those of its agent. */
+  readonly certificateMismatch?: true;
   /** The status reported by the agent. Absent if the agent did not respond. */
   readonly member?: MemberStatus;
 }
@@ -90,11 +92,18 @@ export function isImageUpgradePending({ pod, target }: Pick<ObservedInstance, "p
 }
 
 /** Returns a phrase to print after "<name>: ". The agent's report takes precedence over the pod's state. */
-export function describeInstanceState({ pod, member, refused, fillsFrom }: ObservedInstance): string {
+export function describeInstanceState({
+  pod,
+  member,
+  refused,
+  fillsFrom,
+  certificateMismatch,
+}: ObservedInstance): string {
   if (member) return member.phase || member.mysqld;
   if (!pod && fillsFrom !== undefined) return `populating the volume from MySQLBackup ${fillsFrom}`;
   if (!pod) return refused ? `pod cannot be created: ${refused.message}` : "pod does not exist yet";
   if (pod.trouble) return formatPodProblem(pod.trouble);
   if (pod.terminating) return "pod is terminating";
+  if (certificateMismatch) return "agent's certificate does not match the cluster's Secrets";
   return pod.phase === "Running" ? "agent is not responding" : `pod is ${pod.phase ?? "Pending"}`;
 }

@@ -188,6 +188,8 @@ export interface ObservedClusterState {
     /** The earliest expiry among the certificates. */
     readonly notAfter: Date;
     readonly renewed: readonly string[];
+    /** Why the CA cannot issue certificates, with the remedy. */
+    readonly authorityProblem?: string;
     /** mysqld's certificate, for `status.tls`. Absent if it cannot be parsed. */
     readonly shown?: { readonly issuer: string; readonly notAfter: string };
   };

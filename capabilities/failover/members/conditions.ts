@@ -30,6 +30,10 @@ import { buildColocationCondition } from "./colocation";
 import { buildStartupConditions } from "./startup";
 import { buildSingleZoneCondition, buildZoneWaitCondition } from "./zones";
 import { formatCount } from "../../../lib/formatCount";
+import {
+  describeCertificateMismatch,
+  isQuorumHiddenByCertificates,
+} from "../../core/run/status/certificateMismatch";
 
 export function buildMemberConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   return [
@@ -117,6 +121,8 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
       "Restarting",
       "Writes are unavailable until the planned restart has finished.",
     );
+  const mismatch = buildHiddenQuorumCondition(cluster.metadata.name, members);
+  if (mismatch) return mismatch;
   if (answers.length === 0 && all.some(({ pod }) => pod?.phase === "Running"))
     return {
       ...falseCondition("Available", "NoPrimary", "No agent is responding to the controller."),
@@ -133,6 +139,15 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
   }
   const text = `No primary is available yet (highest term: ${getHighestTerm(answers)}). ${cause ?? describeInstanceStates(all)}.`;
   return falseCondition("Available", "NoPrimary", text);
+}
+
+function buildHiddenQuorumCondition(
+  cluster: string,
+  members: ClusterStatusContext["members"],
+): ConditionFinding | undefined {
+  const message = describeCertificateMismatch(cluster, members);
+  if (message === undefined || !isQuorumHiddenByCertificates(members)) return undefined;
+  return { ...falseCondition("Available", "CertificateMismatch", message), status: "Unknown" };
 }
 
 const describeLiveVoters = ({ alive, voters }: ClusterStatusContext["members"]["quorum"]): string =>

@@ -4,7 +4,11 @@ import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { ReconcileContext } from "../../core/run/context";
-import { getAgentAddress, type AgentTlsCredentials } from "../../../lib/agentClient/client";
+import {
+  AgentCertificateError,
+  getAgentAddress,
+  type AgentTlsCredentials,
+} from "../../../lib/agentClient/client";
 import { buildAgentIntent, hasOutdatedIntent, buildMemberOnlineConfig } from "../../core/cluster/intent";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { findStopBlocker } from "../../core/cluster/stopOrder";
@@ -17,7 +21,8 @@ const MAX_CACHED_INTENTS = 10_000;
 export async function reconcileMembers(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { credentials, instances, exchange } = context.observed;
   // If the instances could not be observed, they must stay unknown instead of becoming an empty list.
-  if (!credentials || !instances) return {};
+  if (!instances) return {};
+  if (!credentials) return { instances: instances.map(markCertificateMismatch) };
   const isHeld = findStopBlocker(instances) !== undefined;
   const common = {
     ...buildAgentIntent({ ...context, closed: exchange?.closed === true, isHeld }, instances),
@@ -26,10 +31,14 @@ export async function reconcileMembers(context: ReconcileContext): Promise<Parti
   const observe = async (instance: ObservedInstance): Promise<ObservedInstance> => {
     const intent = { ...common, onlineConfig: buildMemberOnlineConfig(context.cluster, instance) };
     const member = await observeMember(context, credentials, { instance, intent });
+    if (member === "untrusted") return markCertificateMismatch(instance);
     return member ? { ...instance, member } : instance;
   };
   return { instances: await Promise.all(instances.map(observe)) };
 }
+
+const markCertificateMismatch = (instance: ObservedInstance): ObservedInstance =>
+  instance.pod?.phase === "Running" ? { ...instance, certificateMismatch: true } : instance;
 
 /** A new replica cluster must know its role from the start, even if its source has not been resolved. */
 function buildSiteIntent({ cluster, observed, initialised }: ReconcileContext): Pick<ClusterIntent, "site"> {
@@ -49,7 +58,7 @@ async function observeMember(
   context: ReconcileContext,
   credentials: AgentTlsCredentials,
   { instance, intent }: { readonly instance: ObservedInstance; readonly intent: ClusterIntent },
-): Promise<MemberStatus | undefined> {
+): Promise<MemberStatus | "untrusted" | undefined> {
   const { agents, lastIntentByPod } = context;
   const { uid = "" } = instance.pod ?? {};
   const address = getAgentAddress(context, instance);
@@ -59,7 +68,8 @@ async function observeMember(
   // immediately.
   const member = await fetchStatus()
     .catch(fetchStatus)
-    .catch(() => undefined);
+    .catch((error: unknown) => (error instanceof AgentCertificateError ? ("untrusted" as const) : undefined));
+  if (member === "untrusted") return member;
   // The key includes the bundle, because an updated agent may understand fields that its predecessor dropped.
   const cacheKey = `${uid} ${member?.bundle?.sha256 ?? ""}`;
   if (member === undefined || !shouldSendIntent(member, intent, lastIntentByPod.get(cacheKey))) return member;

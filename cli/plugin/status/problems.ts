@@ -34,6 +34,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   WindowPending: "none, the change is applied in the next maintenance window",
   NoPrimary: "none, a primary is elected within seconds; if spec.failover.auto is false, fail over manually",
   NoQuorum: "bring back one of the listed members, and do not delete any volume",
+  CertificateMismatch: "restore the CA Secret, or wait for the pods to load the new certificates",
   NoSpareVoter: "bring back the missing member",
   SingleInstance: "set spec.instances to 3",
   TwoVoters: "set spec.instances to 3, or add a witness",

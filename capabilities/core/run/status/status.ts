@@ -18,6 +18,7 @@ import { isOnlyRestarting, isUnavailableForRestart } from "./plannedRestarts";
 import { isRollingRestartActive, describeScalingWait } from "./scaling";
 import { isAwaitingInitialAccounts } from "./progress";
 import { isClusterStarting } from "./stopped";
+import { isQuorumHiddenByCertificates } from "./certificateMismatch";
 
 export interface ClusterStatusInput extends Omit<ClusterStatusContext, "cluster" | "members"> {
   /** A request that the API server rejected in this reconcile. */
@@ -123,6 +124,7 @@ function getPhaseWithoutPrimary(cluster: DefaultedCluster, members: ClusterMembe
   if (isClusterStarting(cluster, members)) return "Updating";
   // A cluster that was recreated over retained volumes has not served yet, so it cannot have failed.
   if (cluster.status?.phase === "Creating") return "Creating";
+  if (isQuorumHiddenByCertificates(members)) return "Degraded";
   return members.quorum.alive >= members.quorum.needed ? "FailingOver" : "NoQuorum";
 }
 
