@@ -17,6 +17,8 @@ const CONNECT_TIMEOUT_MS = 10_000;
 /** A failover takes seconds. The Job does not wait for a cluster that has lost its quorum. */
 const PRIMARY_WAIT_MS = 300_000;
 const RETRY_DELAY_MS = 2_000;
+/** Cannot connect, server has gone away, lost connection, shutdown, read-only, offline, connection killed. */
+const FAILOVER_ERROR_NUMBERS = [2002, 2003, 2006, 2013, 1053, 1290, 1836, 3032, 1927];
 
 export type PrimaryLogin = Extract<MysqlClientConfig, { readonly host: string }>;
 
@@ -89,10 +91,15 @@ async function connectWithRetries({
  * Checks whether a failover or switchover caused the error, so that a retry on the new primary may succeed.
  */
 export function isFailoverError(error: unknown): boolean {
-  // The mysql client prints the error number, whereas the driver keeps it out of the message.
-  const text = `${error instanceof Error && "errno" in error ? String(error.errno) : ""} ${getErrorMessage(error)}`;
-  // Lost connection, server has gone away, shutdown, read-only, connection killed.
-  return /\b(2002|2003|2006|2013|1053|1290|1836|3032|1927)\b|ECONN|EPIPE|PROTOCOL_CONNECTION_LOST|Connection lost|closed state/.test(
-    text,
-  );
+  if (error instanceof Error) {
+    // The driver gives this error neither a code nor a number.
+    if (error.message === "Can't add new command when connection is in closed state") return true;
+    if ("code" in error && /^(ECONN|EPIPE$|PROTOCOL_CONNECTION_LOST$)/.test(String(error.code))) return true;
+    if ("errno" in error && error.errno !== undefined)
+      return FAILOVER_ERROR_NUMBERS.includes(Number(error.errno));
+    if (error.cause !== undefined && isFailoverError(error.cause)) return true;
+  }
+  // The mysql client reports only text. The error number comes first, and the rest may quote the user's data.
+  const [, number] = /\bERROR (\d+)\b/.exec(getErrorMessage(error)) ?? [];
+  return FAILOVER_ERROR_NUMBERS.includes(Number(number));
 }
