@@ -6,7 +6,7 @@ test("the spec patch omits fields that the user did not change", () => {
   expect(buildSpecPatch({ instances: "5", memory: "" })).toEqual({ instances: 5 });
   expect(buildSpecPatch({ storage: "20Gi", memory: "4Gi" })).toEqual({
     storage: { size: "20Gi" },
-    resources: { requests: { memory: "4Gi" }, limits: { memory: "4Gi" } },
+    resources: { requests: { memory: "4Gi" } },
   });
 });
 
@@ -25,4 +25,15 @@ test("an invalid form field is rejected with its value", () => {
     'Instances must be a positive integer; got "many"',
   );
   expect(() => buildSpecPatch({ config: "max_connections" })).toThrow("name = value; got max_connections");
+});
+
+test("the spec patch sets or removes the memory limit only through its own field", () => {
+  expect(buildSpecPatch({ memoryLimit: "4Gi" })).toEqual({ resources: { limits: { memory: "4Gi" } } });
+  expect(buildSpecPatch({ memoryLimit: "" })).toEqual({ resources: { limits: { memory: null } } });
+});
+
+test("an option with an empty value can be set and removed", () => {
+  const empty = formatOptionLines({ sql_mode: "" });
+  expect(buildSpecPatch({ config: empty })).toEqual({ config: { sql_mode: "" } });
+  expect(buildSpecPatch({ configBefore: empty, config: "" })).toEqual({ config: { sql_mode: null } });
 });

@@ -17,7 +17,7 @@ export function parseOptionLines(text: string): ReadonlyMap<string, string> {
   return new Map(
     lines.map((line) => {
       const [, name, value] = /^\s*([\w.-]+)\s*=\s*(.*?)\s*$/.exec(line) ?? [];
-      if (name === undefined || value === undefined || value === "")
+      if (name === undefined || value === undefined)
         throw createUsageError(`Each MySQL option must have the form name = value; got ${line.trim()}`);
       return [name, value];
     }),
@@ -38,7 +38,7 @@ function buildConfigPatch(before: string, after: string): object | undefined {
  * @throws CliError if a field is invalid
  */
 export function buildSpecPatch(fields: Fields): object | undefined {
-  const { instances, storage, memory, cpu, config, configBefore = "" } = fields;
+  const { instances, storage, memory, memoryLimit, cpu, config, configBefore = "" } = fields;
   if (instances !== undefined && !/^[1-9]\d*$/.test(instances))
     throw createUsageError(`Instances must be a positive integer; got ${JSON.stringify(instances)}`);
   return omitEmptyFields({
@@ -46,8 +46,7 @@ export function buildSpecPatch(fields: Fields): object | undefined {
     storage: omitEmptyFields({ size: storage }),
     resources: omitEmptyFields({
       requests: omitEmptyFields({ cpu, memory }),
-      // The limit equals the request, so that all of MySQL's memory is guaranteed.
-      limits: omitEmptyFields({ memory }),
+      limits: omitEmptyFields({ memory: memoryLimit?.trim() === "" ? null : memoryLimit }),
     }),
     config: config === undefined ? undefined : buildConfigPatch(configBefore, config),
   });

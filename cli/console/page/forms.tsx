@@ -134,6 +134,7 @@ function EditClusterForm({ facts: { cluster } }: ClusterFormProps): JSX.Element 
     instances: String(instances),
     storage: String(storage.size),
     memory: String(resources.requests.memory),
+    memoryLimit: String(resources.limits?.memory ?? ""),
     cpu: String(resources.requests.cpu),
     config: formatOptionLines(config),
   };
@@ -159,6 +160,7 @@ function EditClusterForm({ facts: { cluster } }: ClusterFormProps): JSX.Element 
             hint="Volumes can grow but cannot shrink."
           />
           <TextField {...{ ...filled, name: "memory", label: "Memory per instance" }} />
+          <TextField {...filled} name="memoryLimit" label="Memory limit" hint="Leave empty for no limit." />
           <TextField {...{ ...filled, name: "cpu", label: "CPU per instance" }} />
           <TextField
             {...{ ...filled, name: "config", label: "MySQL options", lines: 5 }}
