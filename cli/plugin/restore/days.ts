@@ -39,7 +39,8 @@ function parseExplicitDate(text: string, { year: thisYear }: CalendarDate): Cale
     /^(?:(\d{1,2})(?:st|nd|rd|th|\.)? ([a-z]+)|([a-z]+) (\d{1,2})(?:st|nd|rd|th)?)(?: (\d{4}))?$/.exec(text);
   const [, firstDay, month, firstMonth, day, year] = words ?? [];
   const named = findNameIndex(month ?? firstMonth ?? "", MONTHS);
-  const number = dotMonth === undefined ? named && named + 1 : Number(dotMonth);
+  const namedNumber = named === undefined ? undefined : named + 1;
+  const number = dotMonth === undefined ? namedNumber : Number(dotMonth);
   if (number === undefined) return [];
   const of = (one: number): CalendarDate => ({
     year: one,
