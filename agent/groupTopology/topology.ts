@@ -23,6 +23,7 @@ import type {
   PeerMessageRejection,
   SwitchoverTargetResult,
   ReplicationTopology,
+  SurvivorState,
 } from "../topology/topology";
 import type { GroupLoopDependencies, DesiredGroupCluster } from "./stateStore";
 import { buildGroupChangeEvent } from "./events";
@@ -251,11 +252,16 @@ class GroupTopology implements ReplicationTopology {
 }
 
 /** Explains why this member cannot be the sole survivor, regardless of which other members respond. */
-function findRecoveryBlocker({ mysqld, look, durable }: GroupMemberState): string | undefined {
+function findRecoveryBlocker({ mysqld, look, durable }: GroupMemberState): SurvivorState["obstacle"] {
   const name = getInstanceName(durable.memberId);
-  if (mysqld !== "running" || look === undefined) return `mysqld is not running on ${name}`;
+  if (mysqld !== "running" || look === undefined)
+    return {
+      code: mysqld === "starting" ? "MysqldStarting" : "NotPossible",
+      reason: `mysqld is not running on ${name}`,
+    };
   if (durable.cloning || durable.config === undefined)
-    return `${name} does not have a complete copy of the data`;
-  if (look.standing === "in") return `${name} is in a group that still has a majority`;
-  return look.standing === "joins" ? `${name} is joining a group` : undefined;
+    return { reason: `${name} does not have a complete copy of the data` };
+  if (look.standing === "in")
+    return { code: "HasQuorum", reason: `${name} is in a group that still has a majority` };
+  return look.standing === "joins" ? { reason: `${name} is joining a group` } : undefined;
 }

@@ -183,7 +183,9 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
 /** Sends a result, or an error status with its reason. */
 function send(response: Response, answer: object): void {
   if (!("reason" in answer && "status" in answer)) return void response.json(answer);
-  response.status(Number(answer.status)).json({ reason: answer.reason });
+  response
+    .status(Number(answer.status))
+    .json({ reason: answer.reason, ...("code" in answer && { code: answer.code }) });
 }
 
 /**

@@ -106,6 +106,7 @@ describe("recovery from quorum loss", () => {
     };
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
+      code: "NotPossible",
       reason: "x-1 has transactions that x-0 is missing: recover from x-1 instead",
     });
   });
@@ -138,7 +139,7 @@ describe("recovery from quorum loss", () => {
       "x-1 may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first";
     const x1 = { name: "x-1", memberId: MEMBER_B, clusterId: RAFT_CLUSTER_ID };
     statuses["x-1"] = { ...x1, mysqld: "down", waitsForOthers: true };
-    expect(await recovery.handle({ step: "plan" })).toEqual({ status: 409, reason });
+    expect(await recovery.handle({ step: "plan" })).toEqual({ status: 409, reason, code: "MysqldStarting" });
     statuses["x-1"] = { ...x1, mysqld: "starting" }; // Its mysqld may never finish starting.
     expect((await plan()).mayBeLost).toMatch(
       /^x-1 may have more transactions: wait until mysqld is running there\. Commits that/,
@@ -158,11 +159,23 @@ describe("recovery from quorum loss", () => {
     statuses = {};
     expect(await reason()).toEqual({
       status: 409,
+      code: "MysqldStarting",
       reason:
         "mysqld is not running on x-0 (it is down): it was waiting for the other members and is now starting; request the recovery plan again when it runs",
     });
     expect(posted).toEqual([{ type: "recoveryPlanned" }]);
   });
+
+  test.each(["starting", "rewinding"] as const)(
+    "reports a %s mysqld with a code and the phrase that the 0.3.0 plugin matches",
+    async (mysqld) => {
+      state = sampleRaftState({ state: { mysqld } });
+      expect(await recovery.handle({ step: "plan" })).toMatchObject({
+        code: "MysqldStarting",
+        reason: expect.stringContaining(`does not run (${mysqld})`),
+      });
+    },
+  );
 
   test("does nothing if the state has changed, the plan has expired or the token is wrong", async () => {
     const { token } = await plan();

@@ -14,6 +14,7 @@ import {
   QUORUM_RECOVERY_REQUEST_SCHEMA,
   type QuorumRecoveryResult,
   type QuorumRecoveryPlan,
+  type RecoveryRejectionCode,
 } from "../../api/wire/recovery";
 import { parseWireMessage } from "../../api/wire/schema";
 import { computeElectionQuorum } from "../../api/plan/quorum";
@@ -37,6 +38,7 @@ export interface QuorumRecoveryDependencies {
 export interface QuorumRecoveryRejection {
   readonly status: 400 | 409 | 503;
   readonly reason: string;
+  readonly code?: RecoveryRejectionCode;
 }
 
 export interface QuorumRecoveryHandler {
@@ -112,7 +114,7 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
   private async assess(): Promise<Omit<QuorumRecoveryPlan, "token" | "clusterId"> | QuorumRecoveryRejection> {
     const { topology } = this.ports;
     const { obstacle, waitsForOthers, isStuck = false } = topology.recovery.getSurvivorState();
-    if (obstacle !== undefined && !waitsForOthers) return reject(obstacle);
+    if (obstacle !== undefined && !waitsForOthers) return reject(obstacle.reason, obstacle.code);
     const answers = await this.queryVoters(topology.member());
     const member = topology.member();
     const voters = member.configuration?.voters ?? [];
@@ -121,17 +123,20 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
     if (reachable.length >= computeElectionQuorum(voters.length) && !(isStuck && missing.length > 0))
       return reject(
         `a majority of voters is reachable (${reachable.map(getInstanceName).join(", ")}), so no recovery is needed: the cluster elects a primary automatically and nothing is lost`,
+        "HasQuorum",
       );
     if (obstacle !== undefined) {
       topology.recovery.begin();
       return reject(
-        `${obstacle}: it was waiting for the other members and is now starting; request the recovery plan again when it runs`,
+        `${obstacle.reason}: it was waiting for the other members and is now starting; request the recovery plan again when it runs`,
+        "MysqldStarting",
       );
     }
     const stoppedMember = [...answers.values()].find(({ waitsForOthers }) => waitsForOthers);
     if (stoppedMember !== undefined)
       return reject(
         `${stoppedMember.name} may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first`,
+        "MysqldStarting",
       );
     const { lastEpoch: lastTerm, received, receivedEpoch } = topology.recovery.getSurvivorState();
     const better = findMemberAhead(received, answers);
@@ -177,7 +182,11 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
 }
 
 const PLAN_FIELDS = ["term", "lastTerm", "received", "reachable", "missing"] as const;
-const reject = (reason: string): QuorumRecoveryRejection => ({ status: 409, reason });
+const reject = (reason: string, code: RecoveryRejectionCode = "NotPossible"): QuorumRecoveryRejection => ({
+  status: 409,
+  reason,
+  code,
+});
 
 /** True if the member will soon report its GTID set, provided that mysqld starts. */
 const isGtidSetPending = ({ received, mysqld }: MemberStatus): boolean =>

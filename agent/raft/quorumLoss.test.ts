@@ -92,7 +92,7 @@ describe("quorum loss recovery", () => {
     },
   ];
   test.each(refused)("is rejected when $name", ({ state, says }) => {
-    expect(findQuorumRecoveryBlocker(state, SAMPLE_NOW_MS)).toMatch(says);
+    expect(findQuorumRecoveryBlocker(state, SAMPLE_NOW_MS)?.reason).toMatch(says);
     expect(step(state, recover, RAFT_STEP_INPUT)).toEqual([state, []]);
   });
 

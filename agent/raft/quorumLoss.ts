@@ -24,23 +24,33 @@ import type {
   RaftState,
   RaftStepResult,
 } from "./types";
+import type { RecoveryRejectionCode } from "../../api/wire/recovery";
 
 /**
- * Returns a message that explains why this member cannot be the survivor, or undefined if it can. `now` is
- * monotonic time in milliseconds.
+ * Explains why this member cannot be the survivor, or returns undefined if it can. `now` is monotonic time in
+ * milliseconds. The 0.3.0 plugin matches the phrases "does not run (starting)", "does not run (rewinding)"
+ * and "nothing is lost".
  */
-export function findQuorumRecoveryBlocker(state: RaftState, now: number): string | undefined {
-  const { durable, role } = state;
+export function findQuorumRecoveryBlocker(
+  state: RaftState,
+  now: number,
+): { readonly reason: string; readonly code?: RecoveryRejectionCode } | undefined {
+  const { durable, role, mysqld } = state;
   const name = getInstanceName(durable.memberId);
-  if (state.dataless) return `${name} is a witness and has no data`;
-  if (durable.clusterId === "" || durable.config === undefined) return `${name} has not joined a cluster yet`;
-  if (durable.cloning) return `${name} has no usable data because its clone is incomplete`;
-  if (durable.quarantined !== "") return `${name} has diverged; choose another instance, or rebuild this one`;
-  if (state.mysqld !== "running") return `mysqld is not running on ${name} (it is ${state.mysqld})`;
-  if (role.role === "leader") return `${name} is the primary, so the cluster has not lost its quorum`;
+  if (state.dataless) return { reason: `${name} is a witness and has no data` };
+  if (durable.clusterId === "" || durable.config === undefined)
+    return { reason: `${name} has not joined a cluster yet` };
+  if (durable.cloning) return { reason: `${name} has no usable data because its clone is incomplete` };
+  if (durable.quarantined !== "")
+    return { reason: `${name} has diverged; choose another instance, or rebuild this one` };
+  if (mysqld === "starting" || mysqld === "rewinding")
+    return { code: "MysqldStarting", reason: `mysqld on ${name} does not run (${mysqld})` };
+  if (mysqld !== "running") return { reason: `mysqld is not running on ${name} (it is ${mysqld})` };
+  const conclusion = "so the cluster has not lost its quorum and nothing is lost";
+  if (role.role === "leader") return { code: "HasQuorum", reason: `${name} is the primary, ${conclusion}` };
   const knowsLeader = role.role === "follower" && role.leader !== undefined;
   return knowsLeader && mayLeaderBeAlive(state, 0, { now, chance: 0 })
-    ? `${name} is in contact with a primary, so the cluster has not lost its quorum`
+    ? { code: "HasQuorum", reason: `${name} is in contact with a primary, ${conclusion}` }
     : undefined;
 }
 

@@ -17,9 +17,11 @@ export function buildSurvivorState(state: RaftState, now: number): SurvivorState
   };
 }
 
-function findRecoveryBlocker(state: RaftState, now: number): string | undefined {
+function findRecoveryBlocker(state: RaftState, now: number): SurvivorState["obstacle"] {
   const { config, memberId } = state.durable;
   const refusal = findQuorumRecoveryBlocker(state, now);
   if (refusal !== undefined || config?.voters.includes(memberId)) return refusal;
-  return `${getInstanceName(memberId)} is not a voter and may be missing transactions; choose a voting instance for the recovery`;
+  return {
+    reason: `${getInstanceName(memberId)} is not a voter and may be missing transactions; choose a voting instance for the recovery`,
+  };
 }

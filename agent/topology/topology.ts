@@ -7,6 +7,7 @@ import type { GtidText } from "../../api/mysql/gtid";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberHistory } from "./history";
 import type { LeadershipEpoch, MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "./member";
+import type { RecoveryRejectionCode } from "../../api/wire/recovery";
 
 /** The instance that would take over, or the reason why none can. */
 export type SwitchoverTargetResult = { readonly to: string } | { readonly reason: string };
@@ -22,7 +23,7 @@ export interface DataSwapReadiness {
 /** What this member could continue with if the others were permanently lost. */
 export interface SurvivorState {
   /** Why this member cannot be the survivor, regardless of which other members respond. */
-  readonly obstacle?: string;
+  readonly obstacle?: { readonly reason: string; readonly code?: RecoveryRejectionCode };
   /** The only blocker is that mysqld is waiting for the other members, which `begin` resolves. */
   readonly waitsForOthers: boolean;
   /**

@@ -54,4 +54,7 @@ export type QuorumRecoveryPlan = InferMessage<typeof QUORUM_RECOVERY_PLAN_SCHEMA
 export const QUORUM_RECOVERY_RESULT_SCHEMA = objectSchema({ clusterId: stringSchema });
 export type QuorumRecoveryResult = InferMessage<typeof QUORUM_RECOVERY_RESULT_SCHEMA>;
 
+/** Accompanies the `reason` of a rejection. Agents before 0.4.0 do not send it. */
+export type RecoveryRejectionCode = "HasQuorum" | "MysqldStarting" | "NotPossible";
+
 export const RECOVERY_PLAN_TTL_MS = 10 * 60_000;

@@ -307,7 +307,10 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     const { url, options } = await this.prepare({ method: "GET", path, what, accept: "*/*" });
     const refused = (status: number, body: string): KubeError =>
       new KubeError(status, what, parseStatusMessage({ status, body }));
-    await withDedicatedConnection(options, (own) => streamTextLines(url, own, { heard: listener, refused }));
+    const idleLimitMs = query["follow"] === "true" ? 0 : this.clientOptions.timeoutMs;
+    await withDedicatedConnection(options, (own) =>
+      streamTextLines(url, own, { heard: listener, refused, idleLimitMs }),
+    );
   }
 
   /** Reads a JSON endpoint that is not a resource, such as /version. */

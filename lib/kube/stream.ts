@@ -71,14 +71,29 @@ export interface TextLineListener {
   readonly signal?: AbortSignal;
 }
 
+interface TextStreamOptions {
+  readonly heard: TextLineListener;
+  readonly refused: (status: number, body: string) => Error;
+  /** The request fails after this long without data. 0 disables the limit. */
+  readonly idleLimitMs?: number | undefined;
+}
+
 /** @throws if the connection breaks, or the error that `refused` builds from an error response. */
 export function streamTextLines(
   url: URL,
   options: https.RequestOptions,
-  { heard, refused }: { heard: TextLineListener; refused: (status: number, body: string) => Error },
+  { heard, refused, idleLimitMs = RESPONSE_TIMEOUT_MS }: TextStreamOptions,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    const request = selectHttpRequestFunction(url)(url, { ...options, signal: heard.signal });
+    const request = selectHttpRequestFunction(url)(url, {
+      ...options,
+      signal: heard.signal,
+      timeout: idleLimitMs,
+    });
+    if (idleLimitMs > 0)
+      request.on("timeout", () =>
+        request.destroy(new Error(`no data from ${url.pathname} for ${idleLimitMs / 1_000} s`)),
+      );
     const ended = (error: Error): void => (heard.signal?.aborted ? resolve() : reject(error));
     request.on("error", ended);
     request.on("response", (response) => {

@@ -17,6 +17,8 @@ import {
   getConditionMessage,
   type ActionProgress,
 } from "./progress";
+import { DEFAULT_WAIT_LIMIT_MS } from "./waitForCompletion";
+import { parseDurationFlagMs } from "../framework/commandLine";
 
 export const OPERATION_TIMING_FLAGS = {
   at: {
@@ -61,10 +63,20 @@ export function buildOperationResource(
   };
 }
 
+/** Covers a monthly maintenance window. */
+const WINDOW_WAIT_LIMIT_MS = 35 * 24 * 3_600_000;
+
 export function buildOperationAction(object: MySQLOperation): ResourceAction<MySQLOperation> {
   const { name, namespace } = object.metadata;
   const cancel = `kubectl porpoise cancel ${name} -n ${namespace}`;
-  return { object, cancel, getProgress: getOperationProgress };
+  const { at, timeout = OPERATION_TIMING_FLAGS.timeout.defaultText } = object.spec;
+  const queuedMs = at === "window" ? WINDOW_WAIT_LIMIT_MS : DEFAULT_WAIT_LIMIT_MS;
+  return {
+    object,
+    cancel,
+    limitMs: queuedMs + parseDurationFlagMs("timeout", String(timeout)),
+    getProgress: getOperationProgress,
+  };
 }
 
 export function getOperationProgress({ status = {} }: MySQLOperation): ActionProgress {

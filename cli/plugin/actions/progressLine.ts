@@ -2,17 +2,23 @@
 import { sanitiseForTerminal, type CliOutputStream } from "../framework/output";
 
 const DEFAULT_COLUMNS = 80;
+/** Without a terminal, a step that takes long is repeated at this interval. */
+const REMINDER_INTERVAL_MS = 60_000;
 const ERASE = "\r\u001b[K";
 
 export class ProgressLine {
   private previousText = "";
+  private printedAtMs = 0;
 
   constructor(private readonly sink: CliOutputStream) {}
 
   show(step: string, elapsedMs: number, detail?: string): void {
     const text = sanitiseForTerminal(step).replace(/\s+/g, " ");
     if (!this.sink.isTerminal) {
-      if (text !== this.previousText) this.sink.write(`${text}\n`);
+      const isNew = text !== this.previousText;
+      if (!isNew && elapsedMs - this.printedAtMs < REMINDER_INTERVAL_MS) return;
+      this.sink.write(isNew ? `${text}\n` : `${text} (still waiting after ${formatElapsed(elapsedMs)})\n`);
+      this.printedAtMs = elapsedMs;
       this.previousText = text;
       return;
     }

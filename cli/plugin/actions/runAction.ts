@@ -22,6 +22,11 @@ export const DRY_RUN_FLAG = {
 export const ACTION_FLAGS = {
   ...DRY_RUN_FLAG,
   "no-wait": { type: "boolean", help: "Return immediately instead of waiting for the action to finish." },
+  "wait-timeout": {
+    type: "string",
+    value: "DURATION",
+    help: "Stop waiting after this long, for example 10m. The action itself continues.",
+  },
 } as const satisfies FlagDefinitions;
 
 export interface ResourceAction<T extends KubeObject> extends CompletionWaitOptions<T> {

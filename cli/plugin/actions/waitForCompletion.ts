@@ -10,12 +10,16 @@ export interface CompletionWaitOptions<T extends KubeObject> {
   readonly getProgress: (object: T) => ActionProgress;
   /** The result to report if the resource disappears. By default, that is a failure. */
   readonly gone?: ActionProgress;
-  /** The maximum time to wait. Unlimited by default. */
+  /** The maximum time to wait, unless --wait-timeout overrides it. */
   readonly limitMs?: number;
   /** The command line that cancels the action. Absent if it cannot be cancelled. */
   readonly cancel?: string;
 }
 
+/** Long enough for actions that copy a large database. */
+export const DEFAULT_WAIT_LIMIT_MS = 24 * 3_600_000;
+/** For actions that copy no data. */
+export const SHORT_WAIT_LIMIT_MS = 30 * 60_000;
 const POLL_INTERVAL_MS = 1_000;
 /** Long enough for an API server to restart. */
 const MAX_API_OUTAGE_MS = 5 * 60_000;
@@ -32,9 +36,9 @@ export interface CompletedAction<T> {
  * @throws CliError if the action fails or the wait times out
  */
 export async function waitForCompletion<T extends KubeObject>(
-  { world, connect }: Pick<CommandInvocation, "world" | "connect">,
+  { world, connect, waitLimitMs }: Pick<CommandInvocation, "world" | "connect" | "waitLimitMs">,
   object: T,
-  { getProgress: progressOf, gone, limitMs = Infinity, cancel }: CompletionWaitOptions<T>,
+  { getProgress: progressOf, gone, limitMs = DEFAULT_WAIT_LIMIT_MS, cancel }: CompletionWaitOptions<T>,
 ): Promise<CompletedAction<T> | undefined> {
   const { api } = await connect();
   const ref = toObjectRef(object);
@@ -61,7 +65,7 @@ export async function waitForCompletion<T extends KubeObject>(
       if (end?.isGood) return { last, result: end.result };
       if (end) throw new CliError(end.result);
       const elapsedMs = world.nowMs() - since;
-      if (elapsedMs > limitMs)
+      if (elapsedMs > (waitLimitMs ?? limitMs))
         throw new CliError(
           `timed out waiting for ${describeObjectRef(ref)} (${step}). It is still in progress.${cancelHint}`,
           CLI_EXIT_CODES.timedOut,

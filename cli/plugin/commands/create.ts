@@ -52,7 +52,8 @@ const FLAGS = {
   timeout: {
     type: "string",
     value: "DURATION",
-    help: "How long to wait for the cluster to accept writes. By default there is no limit.",
+    help: "How long to wait for the cluster to accept writes.",
+    defaultText: "24h",
   },
   yes: { ...YES_FLAG.yes, help: "Do not prompt. Omitted flags use their defaults." },
   ...ACTION_FLAGS,

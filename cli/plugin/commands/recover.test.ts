@@ -81,7 +81,6 @@ test.each([
   "mysqld of shop-0 does not run (down): it waited for the others, and starts now; plan again when it runs",
   "mysqld of shop-0 does not run (starting)",
   "mysqld of shop-0 does not run (rewinding)",
-  "mysqld is not running on shop-0 (it is starting)",
 ])("recover waits for a previous primary whose agent reports: %s", async (reason) => {
   answers["shop-0-0"] = { reason };
   person.meanwhile = () => void (answers["shop-0-0"] = plan(8, "50"));
@@ -89,7 +88,7 @@ test.each([
   expect(out).toContain("shop-0 would become the primary");
 });
 
-test.each(["shop-1 leads: nothing is lost", "shop-1 is the primary, so the cluster has not lost its quorum"])(
+test.each(["shop-1 leads: nothing is lost", "shop-1 hears a leader: nothing is lost"])(
   "recover retries a survivor that has not yet detected the loss of quorum: %s",
   async (reason) => {
     answers = { "shop-1-0": { reason } };
@@ -99,3 +98,25 @@ test.each(["shop-1 leads: nothing is lost", "shop-1 is the primary, so the clust
     expect(out).toContain("shop-1 would become the primary");
   },
 );
+
+test.each([
+  { code: "MysqldStarting", reason: "any wording", waits: true },
+  { code: "HasQuorum", reason: "any wording", waits: true },
+  { code: "NotPossible", reason: "nothing is lost", waits: false },
+])(
+  "recover follows the code $code instead of the text, and stops waiting",
+  async ({ code, reason, waits }) => {
+    answers = { "shop-1-0": { code, reason } };
+    const { err } = await person.runCommand("recover", "shop", "--dry-run");
+    expect(err.includes("Waiting for")).toBe(waits);
+    expect(err).toContain("cannot be recovered");
+  },
+);
+
+test("recover does not wait for a starting member if the others have quorum", async () => {
+  const healthy = { reason: "nothing is lost" };
+  answers = { "shop-0-0": healthy, "shop-1-0": healthy, "shop-2-0": { reason: "does not run (starting)" } };
+  const { err } = await person.runCommand("recover", "shop", "--dry-run");
+  expect(requests).toHaveLength(3);
+  expect(err).toContain("Requesting recovery plans from shop-0, shop-1, shop-2");
+});

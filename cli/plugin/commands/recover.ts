@@ -2,7 +2,7 @@ import { listDeclaredMembers } from "../../../api/kinds/members";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { ACTION_FLAGS } from "../actions/runAction";
 import { confirmByTypingName, YES_FLAG } from "../actions/confirm";
-import { waitForCompletion } from "../actions/waitForCompletion";
+import { SHORT_WAIT_LIMIT_MS, waitForCompletion } from "../actions/waitForCompletion";
 import {
   buildRunningProgress,
   buildSucceededProgress,
@@ -72,7 +72,10 @@ kubectl porpoise recover shop`,
     if ("refused" in done) throw new CliError(`${best.instance} rejected the recovery: ${done.refused}`);
     if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
     const progressOf = (one: MySQLCluster): ActionProgress => getRecoveryProgress(one, done.clusterId);
-    const ended = await waitForCompletion(call, cluster, { getProgress: progressOf });
+    const ended = await waitForCompletion(call, cluster, {
+      getProgress: progressOf,
+      limitMs: SHORT_WAIT_LIMIT_MS,
+    });
     if (ended) call.output.printLines([ended.result]);
     return CLI_EXIT_CODES.done;
   },
@@ -83,12 +86,17 @@ async function collectRecoveryPlans(
   members: readonly ClusterMemberRef[],
 ): Promise<readonly RecoveryPlanResponse[]> {
   const startedAt = call.world.nowMs();
+  call.output.printNotice(
+    `Requesting recovery plans from ${members.map(({ instance }) => instance).join(", ")}`,
+  );
   for (;;) {
     const answers = await Promise.all(members.map((member) => fetchRecoveryPlan(call, member)));
     const wait = decideRecoveryPlanRetry(answers);
     const waitedMs = call.world.nowMs() - startedAt;
     if (wait === undefined || waitedMs > wait.limitMs || call.world.signal.aborted) return answers;
-    call.output.printNotice(wait.reason);
+    call.output.printNotice(
+      `${wait.reason} (at most ${Math.ceil((wait.limitMs - waitedMs) / 1_000)} s more)`,
+    );
     await call.world.pause(POLL_INTERVAL_MS);
   }
 }

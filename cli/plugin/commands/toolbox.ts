@@ -1,7 +1,7 @@
 import { resourceNames } from "../../../api/kinds/names";
 import { toObjectRef, type Pod } from "../../../lib/kube/objects";
 import { DRY_RUN_FLAG, printDryRun } from "../actions/runAction";
-import { waitForCompletion } from "../actions/waitForCompletion";
+import { SHORT_WAIT_LIMIT_MS, waitForCompletion } from "../actions/waitForCompletion";
 import { formatKubectlDelete } from "../actions/names";
 import { resolveClusterArgument } from "../framework/clusters";
 import { CLI_EXIT_CODES, toCliError } from "../framework/errors";
@@ -55,7 +55,11 @@ kubectl porpoise toolbox shop --account=admin -- \\
         name: pod.metadata.name,
         namespace: cluster.metadata.namespace,
       });
-      const isReady = await waitForCompletion(call, pod, { getProgress: getToolboxProgress, cancel });
+      const isReady = await waitForCompletion(call, pod, {
+        getProgress: getToolboxProgress,
+        cancel,
+        limitMs: SHORT_WAIT_LIMIT_MS,
+      });
       return isReady ? await execInToolbox(call, pod) : CLI_EXIT_CODES.interrupted;
     } finally {
       await api

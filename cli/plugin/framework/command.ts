@@ -81,6 +81,8 @@ export interface CommandInvocation<S extends FlagDefinitions = FlagDefinitions> 
   readonly rest: readonly string[];
   readonly switches: FlagValues<S>;
   readonly common: GlobalFlagValues;
+  /** The value of --wait-timeout, which is parsed before the command changes anything. */
+  readonly waitLimitMs?: number;
   readonly output: CommandOutput;
   readonly world: CliHost;
   /**
@@ -112,7 +114,12 @@ export interface CliHost {
   /** Runs a program on the user's terminal and returns its exit code. */
   run(program: string, words: readonly string[]): Promise<number>;
   /** Runs a program with `input` as its standard input, and captures its output. */
-  capture(program: string, words: readonly string[], input: string): Promise<CapturedProcessOutput>;
+  capture(
+    program: string,
+    words: readonly string[],
+    input: string,
+    limitMs?: number,
+  ): Promise<CapturedProcessOutput>;
   /** Writes a new file that only its owner can read. Returns false if the file already exists. */
   save(path: string, content: Buffer): Promise<boolean>;
   /** @param warned receives admission warnings */

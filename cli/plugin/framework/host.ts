@@ -40,8 +40,8 @@ export function createCliHost(program: CliProgram, verbs: readonly CliCommand[])
     pause: (ms) => wait(ms, undefined, { signal }).catch(() => undefined),
     prompt: async (question) => (await import("./prompt")).promptOnTerminal(question, signal),
     run: async (command, words) => (await import("./processes")).runInteractiveProcess(command, words),
-    capture: async (command, words, input) =>
-      (await import("./processes")).captureProcessOutput(command, words, input),
+    capture: async (command, words, input, limitMs) =>
+      (await import("./processes")).captureProcessOutput(command, words, input, limitMs),
     save,
     connect: async (common, warned) => {
       const { connectWithKubeconfig } = await import("./kubeconfig");

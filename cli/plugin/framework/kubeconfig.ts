@@ -14,6 +14,7 @@ type Caller = Pick<CliProgram, "fieldManager"> & { readonly warned: (text: strin
 
 /** The level from which kubectl logs requests, too. Headers and bodies are never logged here. */
 const REQUEST_LEVEL = 6;
+const SLOW_NOTICE_MS = 10_000;
 const UNAUTHORIZED = 401;
 
 /** @throws CliError if the kubeconfig or the flags are invalid */
@@ -35,11 +36,17 @@ export function connectWithKubeconfig(
   log(1, `Using context ${context}, server ${origin}, namespace ${namespace}`);
   const credentials = new KubeconfigCredentials(target, environment);
   applyProxyEnvironment(credentials, environment);
+  const notice = `Waiting for ${credentials.plugin ? "the credential plugin and " : ""}the API server at ${origin}`;
+  let firstResponseTimer: NodeJS.Timeout | undefined;
   const options: KubeClientOptions = {
     warned,
     ...(timeout !== undefined && { timeoutMs: parseDurationFlagMs("request-timeout", timeout) }),
-    onRequest: (request) => log(REQUEST_LEVEL, request),
+    onRequest: (request) => {
+      log(REQUEST_LEVEL, request);
+      firstResponseTimer ??= setTimeout(() => warned(notice), SLOW_NOTICE_MS).unref();
+    },
     onResponse: (request, status, elapsedMs) => {
+      clearTimeout(firstResponseTimer);
       log(REQUEST_LEVEL, `${request}: ${status} in ${elapsedMs} ms`);
       if (status === UNAUTHORIZED) credentials.plugin?.invalidate();
     },

@@ -31,12 +31,22 @@ export async function buildKubectlConnectionFlags({
 export const runKubectl = (host: CliHost, args: readonly string[]): Promise<number> =>
   explainMissingKubectl(host.run("kubectl", args));
 
-/** @throws CliError if kubectl is not installed */
-export const captureKubectlOutput = (
+/** kubectl's --request-timeout does not apply once an exec session is open. */
+const CAPTURE_LIMIT_MS = 45_000;
+const SLOW_NOTICE_MS = 5_000;
+
+/** @throws CliError if kubectl is not installed or does not finish in time */
+export function captureKubectlOutput(
   host: CliHost,
   args: readonly string[],
   input: string,
-): Promise<CapturedProcessOutput> => explainMissingKubectl(host.capture("kubectl", args, input));
+): Promise<CapturedProcessOutput> {
+  const notice = `Waiting for kubectl exec (at most ${CAPTURE_LIMIT_MS / 1_000} s)\n`;
+  const timer = setTimeout(() => host.err.write(notice), SLOW_NOTICE_MS);
+  return explainMissingKubectl(host.capture("kubectl", args, input, CAPTURE_LIMIT_MS)).finally(() =>
+    clearTimeout(timer),
+  );
+}
 
 async function explainMissingKubectl<T>(result: Promise<T>): Promise<T> {
   try {

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import type { CapturedProcessOutput } from "./command";
+import { CLI_EXIT_CODES, CliError } from "./errors";
 
 /** Runs a program on the user's terminal and returns its exit code. */
 export function runInteractiveProcess(program: string, args: readonly string[]): Promise<number> {
@@ -18,14 +19,29 @@ export function runInteractiveProcess(program: string, args: readonly string[]):
   });
 }
 
-/** @param input the text for the program's standard input */
+/**
+ * @param input the text for the program's standard input
+ * @throws CliError after `limitMs`, when the program is killed
+ */
 export function captureProcessOutput(
   program: string,
   args: readonly string[],
   input: string,
+  limitMs?: number,
 ): Promise<CapturedProcessOutput> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { stdio: "pipe" });
+    if (limitMs !== undefined) {
+      const timer = setTimeout(() => {
+        child.kill("SIGKILL");
+        // The program's own children could keep the pipes open.
+        for (const pipe of child.stdio) pipe?.destroy();
+        reject(
+          new CliError(`${program} did not finish within ${limitMs / 1_000} s`, CLI_EXIT_CODES.timedOut),
+        );
+      }, limitMs);
+      child.on("close", () => clearTimeout(timer));
+    }
     const texts = { out: "", err: "" };
     child.stdout.setEncoding("utf8").on("data", (text: string) => void (texts.out += text));
     child.stderr.setEncoding("utf8").on("data", (text: string) => void (texts.err += text));

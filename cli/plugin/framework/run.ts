@@ -1,5 +1,5 @@
 /** Runs one command line: parses it, dispatches it and reports errors. */
-import { parseCommandLine } from "./commandLine";
+import { parseCommandLine, parseDurationFlagMs } from "./commandLine";
 import { CLI_EXIT_CODES, toCliError, createUsageError } from "./errors";
 import { formatProgramHelp, formatCommandHelp } from "./help";
 import { CommandOutput, selectColouriser } from "./output";
@@ -20,7 +20,19 @@ export async function runCommandLine(line: readonly string[], world: CliHost): P
     let connection: Promise<KubeconfigConnection> | undefined;
     const connect = (): Promise<KubeconfigConnection> =>
       (connection ??= world.connect(common, (text) => output.printNotice(text)));
-    const call: CommandInvocation = { words, rest, switches: own, common, output, world, connect };
+    const waitTimeout: unknown = own["wait-timeout"];
+    const waitLimitMs =
+      typeof waitTimeout === "string" ? parseDurationFlagMs("wait-timeout", waitTimeout) : undefined;
+    const call: CommandInvocation = {
+      words,
+      rest,
+      switches: own,
+      common,
+      output,
+      world,
+      connect,
+      waitLimitMs,
+    };
     const code = (await verb.run(call)) ?? CLI_EXIT_CODES.done;
     return world.signal.aborted ? CLI_EXIT_CODES.interrupted : code;
   } catch (error) {

@@ -16,6 +16,9 @@ interface Credential {
   readonly expirationTimestamp?: string;
 }
 
+/** Leaves time for a login in a browser. */
+const LOGIN_LIMIT_MS = 10 * 60_000;
+
 export class ExecCredentialPlugin {
   private cached: Credential | undefined;
   private running: Promise<Credential> | undefined;
@@ -62,7 +65,13 @@ export class ExecCredentialPlugin {
     });
     let output = "";
     child.stdout.setEncoding("utf8").on("data", (text: string) => (output += text));
-    await once(child, "close").catch((error: unknown) => {
+    const signal = AbortSignal.timeout(LOGIN_LIMIT_MS);
+    await once(child, "close", { signal }).catch((error: unknown) => {
+      if (signal.aborted) {
+        child.kill("SIGKILL");
+        child.stdout.destroy();
+        throw failure(`did not finish within ${LOGIN_LIMIT_MS / 60_000} minutes`);
+      }
       throw failure(`could not be started: ${getErrorMessage(error)}. ${installHint}`.trim());
     });
     if (child.exitCode !== 0)

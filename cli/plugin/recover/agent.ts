@@ -3,12 +3,16 @@ import type {
   QuorumRecoveryResult,
   QuorumRecoveryPlan,
   QuorumRecoveryRequest,
+  RecoveryRejectionCode,
 } from "../../../api/wire/recovery";
 import { callAgentViaExec, type ClusterMemberRef } from "../framework/agent";
 import type { CommandInvocation } from "../framework/command";
 import type { RecoveryPlanResponse } from "./plans";
 
-type RecoverResponse = Partial<QuorumRecoveryPlan & QuorumRecoveryResult & { readonly reason: string }>;
+type RecoverResponse = Partial<
+  QuorumRecoveryPlan &
+    QuorumRecoveryResult & { readonly reason: string; readonly code: RecoveryRejectionCode }
+>;
 
 /** @throws if the agent cannot be reached */
 const postRecoverRequest = (
@@ -26,11 +30,22 @@ export async function fetchRecoveryPlan(
   try {
     const answer = await postRecoverRequest(call, member, { step: "plan" });
     return answer.token === undefined
-      ? { instance, refused: answer.reason ?? "no reason given" }
+      ? {
+          instance,
+          refused: answer.reason ?? "no reason given",
+          code: answer.code ?? inferLegacyCode(answer.reason),
+        }
       : { instance, plan: answer as QuorumRecoveryPlan };
   } catch (error) {
     return { instance, silent: (error as Error).message };
   }
+}
+
+/** Agents before 0.4.0 report their reason only as text. */
+function inferLegacyCode(reason = ""): RecoveryRejectionCode {
+  if (/plan again when it runs|plan there first|does not run \((starting|rewinding)\)/.test(reason))
+    return "MysqldStarting";
+  return /nothing (is|need be) lost/.test(reason) ? "HasQuorum" : "NotPossible";
 }
 
 /** @returns the new cluster ID, or the reason why the agent rejected the request */

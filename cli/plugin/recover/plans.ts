@@ -1,6 +1,6 @@
 /** Evaluates the members' recovery plans and selects the member to recover from. */
 import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
-import type { QuorumRecoveryPlan } from "../../../api/wire/recovery";
+import type { QuorumRecoveryPlan, RecoveryRejectionCode } from "../../../api/wire/recovery";
 import { getInstanceName } from "../../../api/kinds/names";
 import { formatTextTable } from "../framework/output";
 
@@ -11,6 +11,7 @@ export interface RecoveryPlanResponse {
   readonly instance: string;
   readonly plan?: QuorumRecoveryPlan;
   readonly refused?: string;
+  readonly code?: RecoveryRejectionCode;
   readonly silent?: string;
 }
 
@@ -24,13 +25,8 @@ export function selectRecoveryCandidate(
   return best;
 }
 
-// Agents report these states only as text. The patterns must match the wording of every release.
-const MYSQLD_STARTING =
-  /plan again when it runs|plan there first|(does not run \(|is not running on \S+ \(it is )(starting|rewinding)\)/;
-const HAS_QUORUM = /nothing (is|need be) lost|has not lost its quorum/;
-
 export const countMembersWithQuorum = (responses: readonly RecoveryPlanResponse[]): number =>
-  responses.filter(({ refused = "" }) => HAS_QUORUM.test(refused)).length;
+  responses.filter(({ code }) => code === "HasQuorum").length;
 
 export interface RecoveryPlanRetry {
   readonly reason: string;
@@ -46,13 +42,14 @@ export interface RecoveryPlanRetry {
 export function decideRecoveryPlanRetry(
   responses: readonly RecoveryPlanResponse[],
 ): RecoveryPlanRetry | undefined {
-  if (responses.some(({ refused = "" }) => MYSQLD_STARTING.test(refused)))
+  const withQuorum = countMembersWithQuorum(responses);
+  if (withQuorum > responses.length / 2) return undefined;
+  if (responses.some(({ code }) => code === "MysqldStarting"))
     return {
       reason: "Waiting for the previous primary to start mysqld and report its transactions",
       limitMs: 3 * 60_000,
     };
-  const withQuorum = countMembersWithQuorum(responses);
-  return withQuorum > 0 && withQuorum <= responses.length / 2
+  return withQuorum > 0
     ? { reason: "Waiting for the remaining members to detect the loss of quorum", limitMs: 30_000 }
     : undefined;
 }
