@@ -283,3 +283,25 @@ test("serves a certificate that does not cover the application host, and warns a
   await runs();
   expect(value("shop-app", "host")).toBe(FRONT);
 });
+
+test("a delayed replica holds back the certificate only until it replicates from the admin port", async () => {
+  w = new ClusterTestHarness();
+  const leaf = await storeExternalCertificate(company);
+  await w.createReadyCluster(spec);
+  w.applySpec({ ...spec, readReplicas: [{ name: "late", instances: 1, delay: "1h" }] });
+  await runs(2);
+  simulateRestart();
+  w.nowMs += CA_PROPAGATION_MS;
+  const late = {
+    ...w.agents.members.get("shop-1")!,
+    name: "shop-late-0",
+    memberId: "shop-late-0.a",
+    delayMs: 3_600_000,
+  };
+  w.agents.members.set(late.name, { ...late, ports: { members: 3306, source: 3306 } });
+  await runs(2);
+  expect(servedCertificate()).not.toBe(leaf);
+  w.agents.members.set(late.name, { ...late, ports: { members: 3306, source: MYSQL_ADMIN_PORT } });
+  await runs(2);
+  expect(servedCertificate()).toBe(leaf);
+});

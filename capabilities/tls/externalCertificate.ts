@@ -134,9 +134,13 @@ async function readExternalCertificate(
 function findAdminPortBlocker(instances: readonly ObservedInstance[] = []): string | undefined {
   const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
   if (members.length === 0) return "the first instance to be created";
-  const lacking = members.filter(({ member }) => {
+  const lacking = members.filter(({ member, pod }) => {
     const { members: port, source = MYSQL_ADMIN_PORT } = member?.ports ?? {};
-    return port !== MYSQL_ADMIN_PORT || source !== MYSQL_ADMIN_PORT;
+    // A delayed replica receives the grant for its own admin port only after its delay. No member replicates or
+    // clones from it, so it only needs to have restarted.
+    const awaitsGrant =
+      port !== undefined && (member?.delayMs ?? 0) > 0 && pod?.startedWith?.["admin_port"] !== undefined;
+    return (port !== MYSQL_ADMIN_PORT && !awaitsGrant) || source !== MYSQL_ADMIN_PORT;
   });
   const who = lacking.map(({ name }) => name).join(", ");
   return who === "" ? undefined : `${who} to restart and use the admin port for replication`;
