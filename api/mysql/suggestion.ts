@@ -22,6 +22,8 @@ const MAX_EDIT_DISTANCE = 3;
 /** Returns "Use x." for a replacement or a close spelling, and otherwise "Remove it." */
 export function suggestOptionRemedy(name: string): string {
   const unprefixed = name.replace(/^(skip|enable|disable|maximum)_/, "");
+  if (/^(skip|disable)_/.test(name) && !(name in REPLACED) && MYSQL_OPTION_NAMES.includes(unprefixed))
+    return `Use ${unprefixed}: false.`;
   // The prefix may be part of the name: disable_storage_engines is a typo for disabled_storage_engines.
   const replacement =
     REPLACED[name] ??

@@ -16,6 +16,7 @@ export interface ReferencedCluster {
   readonly spec?: {
     readonly stopped?: boolean;
     readonly topology?: string;
+    readonly proxy?: { readonly type?: string };
     readonly encryption?: object;
     readonly allowedNamespaces?: readonly string[];
     readonly trustedNamespaces?: readonly string[];

@@ -150,7 +150,7 @@ test.each<[string, MySQLClusterSpec, string]>([
   [
     "a skip_ prefix in place of a value",
     { config: { skip_general_log: true } },
-    "spec.config.skip_general_log: unknown to MySQL 9.7.4. Use general_log.",
+    "spec.config.skip_general_log: unknown to MySQL 9.7.4. Use general_log: false.",
   ],
   [
     "a list as a value",
@@ -374,4 +374,15 @@ test("warns when Porpoise overrides a value", () => {
   expect(validate({ config: { replica_parallel_workers: 200 } })).toEqual([
     "advice: Porpoise overrides config.replica_parallel_workers with 64: more workers delay every failover.",
   ]);
+});
+
+test("warns about a path that is not on a volume", () => {
+  const config = { slow_query_log_file: "/logs/slow.log" };
+  expect(validate({ config })).toEqual([
+    expect.stringMatching(/^advice: .*\/logs\/slow.log, which is not on a volume/),
+  ]);
+  expect(
+    validate({ config, storage: { extra: [{ name: "logs", size: "1Gi", mountPath: "/logs" }] } }),
+  ).toEqual([]);
+  expect(validate({ config: { tmpdir: "/tmp" } })).toEqual([expect.stringContaining("evicts the pod")]);
 });

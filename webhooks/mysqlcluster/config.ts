@@ -21,6 +21,7 @@ import { validateOptionsFitResources } from "./resourceFit";
 import type { ClusterAdmissionChange } from "./rule";
 import { suggestOptionRemedy } from "../../api/mysql/suggestion";
 import { validateOptionValue } from "./optionValues";
+import { describeOptionPathProblem } from "../../api/mysql/pathOptions";
 
 const buildOptionPath = (key: string): FieldPath => ["spec", "config", key];
 
@@ -41,7 +42,9 @@ export function validateMysqlConfig(change: ClusterAdmissionChange): ValidationP
   // A value that only the previous series accepted would prevent mysqld from starting.
   const previousVersion = applyClusterDefaults((change.previous ?? change.next).spec).version;
   const problems = Object.entries(config).flatMap(([key, value]) => {
-    const isKept = kept.get(toBareOptionName(key)) === String(value);
+    const isKept =
+      kept.get(toBareOptionName(key)) === String(value) ||
+      change.previous?.status?.effective?.[canonicaliseOptionName(key)] === renderOptionValue(key, value, 0);
     const mayStay =
       isReservedOption(key) ||
       rejectHarmfulOptionValue(buildOptionPath(key), key, { config, version: previousVersion }).length > 0;
@@ -50,6 +53,7 @@ export function validateMysqlConfig(change: ClusterAdmissionChange): ValidationP
   return [
     ...problems,
     ...warnEnforcedValues(config),
+    ...warnUnsuitablePaths(change),
     ...rejectDuplicateOptions(Object.keys(config)),
     ...validateOptionsFitResources(change),
     ...validateImmutableOptions(change),
@@ -73,6 +77,14 @@ function rejectGeneratedConfigMap({ next: { metadata, spec } }: ClusterAdmission
           ),
         ],
   );
+}
+
+/** This is only advice, because a custom image or another webhook may provide the directory. */
+function warnUnsuitablePaths({ next: { spec } }: ClusterAdmissionChange): ValidationProblem[] {
+  return Object.entries(spec.config ?? {}).flatMap(([key, value]) => {
+    const problem = describeOptionPathProblem(key, value, spec);
+    return problem === undefined ? [] : [createAdvice(buildOptionPath(key), `config.${key} ${problem}`)];
+  });
 }
 
 function warnEnforcedValues(config: Config): ValidationProblem[] {
@@ -179,10 +191,21 @@ function listMemorySizes({ metadata, spec, ...rest }: ClusterAdmissionChange["ne
 
 function validateImmutableOptions({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   if (previous === undefined) return [];
+  const [hadFiles, hasFiles] = [previous, next].map(({ spec }) => (spec.configFrom ?? []).length > 0);
+  // A value that came from an option file appears only in the status.
+  const effective = previous.status?.effective;
   return Object.entries(INIT_ONLY_OPTIONS).flatMap(([name, standard]) => {
-    const [before, after] = [findImmutableOption(previous, name), findImmutableOption(next, name)];
-    if ((before?.value ?? standard) === (after?.value ?? standard)) return [];
-    const key = after?.key ?? before?.key ?? name;
+    const before = findImmutableOption(previous.spec.config, name) ??
+      findImmutableOption(effective, name) ?? { key: name, value: standard };
+    const after = findImmutableOption(next.spec.config, name);
+    // While there are option files, the controller keeps the value in effect, whatever they contain.
+    if (after === undefined && hasFiles) return [];
+    if (before.value === (after?.value ?? standard)) return [];
+    const { key } = after ?? before;
+    if (after === undefined && hadFiles) {
+      const remedy = `Set it to ${before.value} here when you remove configFrom.`;
+      return [rejectField(buildOptionPath(key), "cannot be changed after creation", { remedy })];
+    }
     const message =
       "cannot be changed after creation. Migrate to a new cluster with replicaOf.endpoints, then promote it.";
     return [{ severity: "error", path: buildOptionPath(key), message }];
@@ -190,10 +213,10 @@ function validateImmutableOptions({ next, previous }: ClusterAdmissionChange): V
 }
 
 function findImmutableOption(
-  { spec }: ClusterAdmissionChange["next"],
+  config: Config | undefined,
   name: string,
 ): { key: string; value: string } | undefined {
-  const found = Object.entries(spec.config ?? {}).find(([key]) => toBareOptionName(key) === name);
+  const found = Object.entries(config ?? {}).find(([key]) => toBareOptionName(key) === name);
   return found && { key: found[0], value: normaliseInitOnlyValue(found[1]) };
 }
 

@@ -28,7 +28,10 @@ export function validateGroupReplication({ next, previous }: ClusterAdmissionCha
   // MySQL accepts such a table and rejects only writes to it, so users find out late.
   if (previous === undefined)
     problems.push(
-      createAdvice(["spec", "topology"], "Group Replication rejects writes to tables without a primary key."),
+      createAdvice(
+        ["spec", "topology"],
+        "Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
+      ),
     );
   return [...problems, ...validateMultiPrimary({ next, previous })];
 }

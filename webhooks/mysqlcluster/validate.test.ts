@@ -52,7 +52,9 @@ const rows: Row[] = [
   {
     name: "warns that Group Replication needs primary keys",
     next: buildShopCluster({ topology: "group" }),
-    says: ["advice: Group Replication rejects writes to tables without a primary key."],
+    says: [
+      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
+    ],
   },
   {
     name: "reports every problem of a restored two-member group on an unsupported series",
@@ -64,7 +66,7 @@ const rows: Row[] = [
     }),
     says: [
       'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
-      "advice: Group Replication rejects writes to tables without a primary key.",
+      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "advice: with 2 instances, writes stop if either fails. Use 3 instances.",
       "plan: shop is restored from backup nightly, unless it has retained volumes",
     ],
@@ -73,7 +75,7 @@ const rows: Row[] = [
     name: "rejects writers: all in single-primary mode",
     next: buildShopCluster({ topology: "group", group: { writers: "all" } }),
     says: [
-      "advice: Group Replication rejects writes to tables without a primary key.",
+      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
     ],
   },
@@ -85,7 +87,7 @@ const rows: Row[] = [
       config: { auto_increment_offset: 2 },
     }),
     says: [
-      "advice: Group Replication rejects writes to tables without a primary key.",
+      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
       "advice: in multi-primary mode, MySQL rejects SERIALIZABLE transactions and cascading foreign keys.",
     ],
@@ -94,7 +96,7 @@ const rows: Row[] = [
     name: "accepts Group Replication in a replica cluster",
     next: buildShopCluster({ topology: "group", replicaOf: { cluster: "west" } }),
     says: [
-      "advice: Group Replication rejects writes to tables without a primary key.",
+      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "plan: shop is initialised from a copy of west and then replicates from it",
     ],
   },

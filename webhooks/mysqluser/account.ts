@@ -1,7 +1,7 @@
 /** Validates the name and ownership of a MySQL account. */
 import { MySQLUserDefaults } from "../../api/generated/mysqluser";
 import { getAccountName, type MySQLUser } from "../../api/kinds/mysqluser";
-import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedAccount } from "../../api/kinds/reservedNames";
 import type { AdmissionChange } from "../common/admission";
 import { validateSingleOwner } from "../common/owner";
@@ -30,6 +30,17 @@ export function validateAccountOwnership({
 }: AdmissionChange<MySQLUser, UserAdmissionFacts>): ValidationProblem[] {
   const { siblings = [] } = facts;
   return validateSingleOwner({ next, ...(previous && { previous }), siblings, claims: listUserAccounts });
+}
+
+export function warnHostsBehindProxy({
+  next,
+  facts,
+}: AdmissionChange<MySQLUser, UserAdmissionFacts>): ValidationProblem[] {
+  const hosts: readonly string[] = next.spec.hosts ?? MySQLUserDefaults.hosts;
+  if ((facts.cluster?.spec?.proxy?.type ?? "none") === "none" || hosts.includes("%")) return [];
+  const message =
+    "through the cluster's proxy, MySQL sees the proxy pod's address, so logins fail (error 1045) unless hosts includes the pod network. Restrict clients with the cluster's networkPolicy instead.";
+  return [createAdvice(["spec", "hosts"], message)];
 }
 
 /** Returns true if this resource has created an account in MySQL. A rejected resource has not. */

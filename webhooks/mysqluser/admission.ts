@@ -12,7 +12,12 @@ import {
   type ReferencedClusterFacts,
 } from "../common/cluster";
 import { createCrossNamespaceRule } from "../common/crossNamespace";
-import { hasCreatedAccount, rejectReservedAccountNames, validateAccountOwnership } from "./account";
+import {
+  hasCreatedAccount,
+  rejectReservedAccountNames,
+  validateAccountOwnership,
+  warnHostsBehindProxy,
+} from "./account";
 import type { UserAdmissionFacts } from "./facts";
 import { validateGrants } from "./grants";
 import { describeUserChange, describeUserDeletion } from "./plan";
@@ -25,6 +30,7 @@ export const USER_ADMISSION_RULES: readonly AdmissionRule<MySQLUser, UserAdmissi
   validateGrants,
   createCrossNamespaceRule(listPrivilegedUserRequests, hasCreatedAccount),
   warnMissingCluster,
+  warnHostsBehindProxy,
 ];
 
 /** The controller calls this to validate again. `others` are older resources with the same account name. */

@@ -22,7 +22,7 @@ export interface DefaultedCluster extends MySQLCluster {
 export interface OptionFileReport {
   /** The ignored lines, as one message per file. */
   readonly left: readonly string[];
-  /** Messages about option groups that are meant for other programs. */
+  /** Messages about skipped groups and options that need no action. */
   readonly others: readonly string[];
 }
 

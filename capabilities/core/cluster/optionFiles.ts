@@ -12,6 +12,8 @@ import { decodeTextFile } from "../../../api/mysql/fileText";
 import { INIT_ONLY_OPTIONS, normaliseInitOnlyValue } from "../../../api/mysql/fixedOptions";
 import { parseOptionFile, type OptionFileEntry } from "../../../api/mysql/optionFile";
 import { toBareOptionName } from "../../../api/mysql/options";
+import { describeOptionPathProblem } from "../../../api/mysql/pathOptions";
+import { isRedundantOption } from "../../../api/mysql/redundantOptions";
 import { getMysqlSeriesName } from "../../../api/mysql/versions";
 import type { KubeObject, Secret, StatefulSet } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
@@ -57,6 +59,7 @@ export async function readOptionFiles(
   const found = await Promise.all(configFrom.map((source) => readSourceFiles(ports.kube, cluster, source)));
   const missing = found.flatMap((one) => ("missing" in one ? [one.missing] : []));
   const { name, namespace } = cluster.metadata;
+  const before = await readStartupOptions(ports.kube, cluster);
   if (missing.length > 0) {
     const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: resourceNames.configMap(name) };
     const own = await ports.kube.get<ConfigMap>(ref);
@@ -64,12 +67,18 @@ export async function readOptionFiles(
       return {
         error: `spec.configFrom: ${missing.join("; ")}. The cluster will be created once you add it.`,
       };
-    const options = (parseOptionsJson(own.data?.[CACHED_FILE_OPTIONS_KEY]) ?? {}) as OptionValues;
+    // An immutable option may just have moved from `spec.config` to the missing file.
+    const immutable = Object.entries(before ?? {}).filter(
+      ([key]) => toBareOptionName(key) in INIT_ONLY_OPTIONS,
+    );
+    const options = {
+      ...Object.fromEntries(immutable),
+      ...parseOptionsJson(own.data?.[CACHED_FILE_OPTIONS_KEY]),
+    };
     const remedy =
       "the options that were last read remain in effect. Add it, or remove it from spec.configFrom.";
     return { options, told: { left: [`${missing.join("; ")}: ${remedy}`], others: [] } };
   }
-  const before = await readStartupOptions(ports.kube, cluster);
   return validateOptionFiles(ports.rules, {
     cluster,
     before,
@@ -142,7 +151,11 @@ export function validateOptionFiles(
     ),
   );
   for (const name of own) optionsByName.delete(name);
-  const refused = findRejectedOptions(rules, cluster, optionsByName);
+  const refused = new Map([
+    ...findUnsuitablePaths(cluster, before, [...optionsByName.values()]),
+    ...findRejectedOptions(rules, cluster, optionsByName),
+  ]);
+  const redundant = [...refused.keys()].filter(({ name, value }) => isRedundantOption(name, value));
   const kept = before
     ? findChangedImmutableOptions(before, optionsByName, own)
     : new Map<string, MysqlOptionValue | undefined>();
@@ -150,7 +163,9 @@ export function validateOptionFiles(
     ...read.flatMap(({ title, left }) =>
       left.map(({ line, name, why }) => ({ title, line, why: `${name} ${why}.` })),
     ),
-    ...[...refused].map(([{ title, line, name }, why]) => ({ title, line, why: `${name} ${why}` })),
+    ...[...refused]
+      .filter(([one]) => !redundant.includes(one))
+      .map(([{ title, line, name }, why]) => ({ title, line, why: `${name} ${why}` })),
     ...[...kept.keys()].flatMap((name) => {
       const one = optionsByName.get(name);
       return one
@@ -164,9 +179,30 @@ export function validateOptionFiles(
   const stay = [...kept].flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
   return {
     options: Object.fromEntries([...taken.map(({ name, value }) => [name, value] as const), ...stay]),
-    told: { left: formatIgnoredLines(lines), others: read.flatMap(describeIgnoredGroups) },
+    told: {
+      left: formatIgnoredLines(lines),
+      others: [...read.flatMap(describeIgnoredGroups), ...describeRedundantOptions(redundant)],
+    },
   };
 }
+
+/** A path that is already in effect stays, because removing it could restart mysqld. */
+function findUnsuitablePaths(
+  { spec, status }: DefaultedCluster,
+  before: OptionValues | undefined,
+  options: readonly LocatedOption[],
+): (readonly [LocatedOption, string])[] {
+  return options.flatMap((one) => {
+    const isInEffect = [before, status?.effective].some((known) => known?.[one.name] === one.value);
+    const problem = isInEffect ? undefined : describeOptionPathProblem(one.name, one.value, spec);
+    return problem === undefined ? [] : [[one, problem] as const];
+  });
+}
+
+const describeRedundantOptions = (options: readonly LocatedOption[]): string[] =>
+  options.length === 0
+    ? []
+    : [`Skipped options that Porpoise manages: ${options.map(({ name }) => name).join(", ")}.`];
 
 /** One error can hide or cause another, so validation is repeated without the rejected options. */
 const MAX_VALIDATION_ROUNDS = 3;
@@ -198,13 +234,14 @@ function findChangedImmutableOptions(
   optionsByName: ReadonlyMap<string, LocatedOption>,
   own: ReadonlySet<string>,
 ): Map<string, MysqlOptionValue | undefined> {
+  const original = new Map(Object.entries(before).map(([key, value]) => [toBareOptionName(key), value]));
   const differing = Object.entries(INIT_ONLY_OPTIONS).filter(([name, standard]) => {
-    const [was, is] = [before[name], optionsByName.get(name)?.value].map((one) =>
+    const [was, is] = [original.get(name), optionsByName.get(name)?.value].map((one) =>
       normaliseInitOnlyValue(one ?? standard),
     );
     return !own.has(name) && was !== is;
   });
-  return new Map(differing.map(([name]) => [name, before[name]]));
+  return new Map(differing.map(([name]) => [name, original.get(name)]));
 }
 
 /** Returns one message per file, with its lines in order. */

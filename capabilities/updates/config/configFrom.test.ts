@@ -4,7 +4,8 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
-import { validateCluster } from "../../../webhooks/mysqlcluster/validate";
+import { reviewClusterChange, validateCluster } from "../../../webhooks/mysqlcluster/validate";
+import { formatAdmissionDenial } from "../../../api/kinds/problem";
 
 const SPEC: MySQLClusterSpec = {
   configFrom: [{ configMap: "tuning" }, { secret: "more", key: "my.cnf" }],
@@ -58,7 +59,7 @@ test("a change to an option file is applied online or by a rolling restart", asy
 test("invalid lines of an option file are ignored and reported, and the other lines are applied", async () => {
   put("ConfigMap", "tuning", {
     "my.cnf":
-      "[client]\nport=3306\n[mysqld]\nport = 3306\nmax_conections=5\nmax_connections=lots\nsql_mode=ANSI\n",
+      "[client]\nport=3306\n[mysqld]\nport = 3307\nmax_conections=5\nmax_connections=lots\nsql_mode=ANSI\n",
   });
   putOptionSecret("general_log=1");
   await w.createReadyCluster(SPEC);
@@ -67,7 +68,7 @@ test("invalid lines of an option file are ignored and reported, and the other li
     status: "False",
     reason: "Rejected",
     message:
-      "Ignored in ConfigMap tuning, my.cnf: line 4: port is managed by Porpoise; got 3306. Remove it. line 5: max_conections unknown to MySQL 9.7.4. Use max_connections. line 6: max_connections must be 1 to 100000; got lots. Set a whole number.",
+      "Ignored in ConfigMap tuning, my.cnf: line 4: port is managed by Porpoise; got 3307. Remove it. line 5: max_conections unknown to MySQL 9.7.4. Use max_connections. line 6: max_connections must be 1 to 100000; got lots. Set a whole number.",
   });
   putTuningConfigMap("sql_mode=ANSI");
   await w.run();
@@ -108,4 +109,70 @@ test("an option file cannot change lower_case_table_names after initialisation",
     await w.run();
     expect(effective()).toMatchObject({ lower_case_table_names: "1" });
   }
+});
+
+const FROM_FILE: MySQLClusterSpec = { configFrom: [{ configMap: "tuning" }] };
+const IN_SPEC: MySQLClusterSpec = { config: { lower_case_table_names: 1 } };
+const findDenial = (spec: MySQLClusterSpec) =>
+  formatAdmissionDenial(reviewClusterChange({ ...w.cluster(), spec }, w.cluster()));
+
+async function expectAcceptedWithoutRestart(spec: MySQLClusterSpec): Promise<void> {
+  w.ports = { ...w.ports, rules: validateCluster };
+  expect(findDenial(spec)).toBeUndefined();
+  w.applySpec(spec);
+  await w.run();
+  expect(w.condition("Stalled")).toMatchObject({ status: "False" });
+  expect(w.listDeleteCalls("Pod")).toEqual([]);
+}
+
+test.each<[string, MySQLClusterSpec, MySQLClusterSpec]>([
+  ["moves from a file to spec.config", FROM_FILE, IN_SPEC],
+  ["moves from spec.config to a file", IN_SPEC, FROM_FILE],
+  ["moves to a missing file", IN_SPEC, { configFrom: [{ configMap: "typo" }] }],
+  ["is in a file and another option changes", FROM_FILE, { ...FROM_FILE, config: { wait_timeout: 60 } }],
+])("lower_case_table_names stays in effect when it %s", async (_name, before, after) => {
+  putTuningConfigMap("lower_case_table_names=1");
+  await w.createReadyCluster(before);
+  await expectAcceptedWithoutRestart(after);
+  expect(effective()).toMatchObject({ lower_case_table_names: "1" });
+});
+
+test("admission rejects removing the file that sets lower_case_table_names", async () => {
+  putTuningConfigMap("lower_case_table_names=1");
+  await w.createReadyCluster(FROM_FILE);
+  expect(findDenial({})).toContain("Set it to 1 here when you remove configFrom.");
+});
+
+test("the controller accepts a change that keeps an option which only an earlier release allowed", async () => {
+  const config = { innodb_undo_directory: "/data/undo" };
+  w.ports = { ...w.ports, rules: () => [] };
+  await w.createReadyCluster({ config });
+  await expectAcceptedWithoutRestart({ config: { ...config, wait_timeout: 60 } });
+});
+
+test("the stock lines of a distribution's my.cnf leave ConfigApplied True", async () => {
+  putTuningConfigMap("user=mysql", "port=3306", "datadir=/var/lib/mysql", "skip-external-locking");
+  await w.createReadyCluster(FROM_FILE);
+  expect(w.condition("ConfigApplied")).toMatchObject({
+    status: "True",
+    message: expect.stringContaining("user, port, datadir, skip_external_locking.") as string,
+  });
+});
+
+test.each([
+  ["secure_file_priv", "/var/lib/mysql-files"],
+  ["slow_query_log_file", "/var/log/mysql/slow.log"],
+  ["tmpdir", "/tmp"],
+])("skips and reports the previous host's path in %s", async (name, path) => {
+  putTuningConfigMap(`${name}=${path}`);
+  await w.createReadyCluster(FROM_FILE);
+  expect(effective()?.[name]).toBeUndefined();
+  expect(w.condition("ConfigApplied").message).toContain(`line 2: ${name} names ${path}`);
+});
+
+test("keeps a path from an option file if it is already in effect", async () => {
+  putTuningConfigMap("tmpdir=/tmp");
+  await w.createReadyCluster({ config: { tmpdir: "/tmp" } });
+  await expectAcceptedWithoutRestart(FROM_FILE);
+  expect(effective()).toMatchObject({ tmpdir: "/tmp" });
 });
