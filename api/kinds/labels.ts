@@ -109,6 +109,8 @@ export const ANNOTATION = {
    * (capabilities/core/cluster/podResize.ts).
    */
   resize: "porpoise.dev/resize",
+  /** On a StatefulSet whose ephemeral storage was changed by release 0.4.0 or later. */
+  ephemeralStorageChanged: "porpoise.dev/ephemeral-storage-changed",
   /** On a MySQLCluster with scheduled hours: whether the last scheduled action was a start or a stop. */
   hours: "porpoise.dev/hours",
   /**

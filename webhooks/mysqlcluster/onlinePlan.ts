@@ -46,6 +46,8 @@ function describeChangesAtNextStart(
 /** Admission cannot read the option files, so it does not know whether a restart is needed. */
 const OPTION_FILES_EFFECT = "; static options cause a rolling restart";
 
+const WEIGHT_EFFECT = "; a switchover follows whenever a replica outweighs the primary";
+
 function describeFieldChange(step: PlanStepOfKind<"set">, specs: SpecChange): ValidationProblem {
   const { field, path, before, after: value } = step;
   const { instances, readReplicas = [] } = specs.after;
@@ -66,7 +68,7 @@ function describeFieldChange(step: PlanStepOfKind<"set">, specs: SpecChange): Va
   const others = { "group.multiPrimary": "; clients must reconnect", configFrom: OPTION_FILES_EFFECT };
   const where =
     { ...others, readOnly: readOnlyEffect, topology: topologyEffect, replicaOf: replicaOfEffect }[field] ??
-    onAll;
+    (path[0] === "overrides" ? WEIGHT_EFFECT : onAll);
   return createPlanEntry(
     ["spec", ...path],
     `online: ${field} ${formatFieldValue(before)} -> ${formatFieldValue(value)}${where}`,

@@ -85,11 +85,17 @@ function rejectDuplicates(
 /** Describes added and removed volumes. Other lines of the plan cover mounts and expansion. */
 export function describeExtraVolumeChanges({ before, after }: SpecChange): ValidationProblem[] {
   const [was, is] = [before, after].map((spec) => listExtraVolumes(applyClusterDefaults(spec).storage));
+  const reconfigured = (is ?? []).filter(({ name, storageClass }) =>
+    was?.some((one) => one.name === name && one.storageClass !== storageClass),
+  );
   const subtractVolumes = (some: typeof was = [], others: typeof was = []) =>
     some.filter(({ name }) => !others.some((one) => one.name === name));
   return [
     ...subtractVolumes(is, was).map(({ name, size }) =>
       createPlanEntry(PATH, `add: volume ${name} of ${size} for each instance`),
+    ),
+    ...reconfigured.map(({ name }) =>
+      createPlanEntry(PATH, `irreversible: volume ${name} keeps its StorageClass once it is bound`),
     ),
     ...subtractVolumes(was, is).map(({ name }) =>
       createAdvice(

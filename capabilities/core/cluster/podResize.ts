@@ -7,6 +7,7 @@
  */
 import type { V1ResourceRequirements } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../../api/kinds/labels";
+import { parseQuantityNanos } from "../../../api/kinds/quantity";
 import {
   canResizeInPlace,
   hasSameCpuAndMemory,
@@ -90,6 +91,7 @@ export function evaluatePodResize(input: ResizeInput): PodResizeState {
   if (!pod || own === undefined) return {};
   // The pod has a copy if its StatefulSet was recreated (storage/template.ts).
   const note = readPodResizeRecord(existing, pod.metadata.uid) ?? readPodResizeRecord(pod, pod.metadata.uid);
+  if (own !== revision && needsRestartForDisk(input, pod)) return {};
   return own === revision && !note ? {} : evaluateChangedPod(input, { pod, own, note });
 }
 
@@ -123,6 +125,30 @@ function evaluateChangedPod(input: ResizeInput, { pod, own, note }: ObservedPod)
 }
 
 const EPHEMERAL_STORAGE = "ephemeral-storage";
+
+/** Kubernetes uses a limit as the request if there is none. */
+const getDiskRequest = ({ requests, limits }: ContainerResources = {}) =>
+  requests?.[EPHEMERAL_STORAGE] ?? limits?.[EPHEMERAL_STORAGE];
+
+const describeDisk = (resources: ContainerResources | undefined): string =>
+  [getDiskRequest(resources), resources?.limits?.[EPHEMERAL_STORAGE]]
+    .map((amount) => parseQuantityNanos(amount ?? 0))
+    .join();
+
+/**
+ * Releases before 0.4.0 left a pod running when only its ephemeral storage changed. An upgrade must not restart
+ * such a pod, so only a change that this controller has seen counts.
+ */
+export function hasSeenDiskChange(existing: StatefulSet | undefined, wanted: ContainerResources): boolean {
+  if (!existing?.spec) return false;
+  return (
+    existing.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] !== undefined ||
+    describeDisk(getRequestedPodResources(existing.spec.template)) !== describeDisk(wanted)
+  );
+}
+
+const needsRestartForDisk = ({ existing, wanted }: ResizeInput, pod: Pod): boolean =>
+  describeDisk(getRequestedPodResources(pod)) !== describeDisk(wanted) && hasSeenDiskChange(existing, wanted);
 
 /** Ephemeral storage cannot be resized and may be missing from the status, so it is taken from the spec. */
 function withEphemeralStorage(
@@ -163,6 +189,8 @@ const listCandidateSpecs = ({ requests, limits }: ContainerResources): readonly 
   { requests, ...(limits && { limits }) },
   { requests },
   { requests, limits: {} },
+  // Kubernetes adds this request to a pod that has only the limit.
+  { requests: { ...requests, [EPHEMERAL_STORAGE]: undefined }, limits },
 ];
 
 /**
@@ -178,7 +206,9 @@ function computeDesiredResources(
   if (!before) return undefined;
   const given = Object.keys(before.limits ?? {}).length === 0 ? made.limits : undefined;
   const limits = { ...given, ...wanted.limits } as Record<string, string>;
-  return { ...wanted, ...(Object.keys(limits).length > 0 && { limits }) };
+  const disk = getDiskRequest(wanted);
+  const requests = { ...wanted.requests, ...(disk !== undefined && { [EPHEMERAL_STORAGE]: String(disk) }) };
+  return { ...wanted, requests, ...(Object.keys(limits).length > 0 && { limits }) };
 }
 
 /** Since Kubernetes 1.33, these pod conditions indicate an incomplete resize. */

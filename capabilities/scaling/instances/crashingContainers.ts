@@ -1,5 +1,5 @@
 /**
- * Detects a sidecar or init container that keeps exiting. Kubernetes reports CrashLoopBackOff for only part of
+ * Detects a container that keeps exiting. Kubernetes reports CrashLoopBackOff for only part of
  * each cycle; in between, the container is briefly running or terminated.
  */
 import type { V1ContainerStatus } from "@kubernetes/client-node";
@@ -18,15 +18,22 @@ export function findCrashingContainer({ metadata, status }: Pod, now: Date): Pod
   const { containerStatuses = [], initContainerStatuses = [] } = status ?? {};
   const crashing = [
     ...initContainerStatuses.filter(({ state }) => state?.terminated?.exitCode !== 0),
-    ...containerStatuses.filter(({ name }) => name !== "mysql"),
+    // While the MySQL container runs, its agent reports any problem.
+    ...containerStatuses.filter(
+      ({ name, state, restartCount }) =>
+        name !== "mysql" || (!state?.running && restartCount >= RESTARTS_BEFORE_STALLED),
+    ),
   ].find((container) => isCrashing(container, now));
   if (!crashing) return undefined;
   const { name, restartCount } = crashing;
+  const fields = ["mysql", "porpoise"].includes(name)
+    ? "image, resources or pod"
+    : "pod.sidecars or pod.initContainers";
   const { exitCode, reason = "Error" } = getLastExit(crashing) ?? {};
   return {
     reason: restartCount >= RESTARTS_BEFORE_STALLED ? "ContainerFailing" : "ContainerRestarting",
     container: name,
-    message: `${name} exits soon after it starts (${reason}, code ${exitCode}). Check kubectl logs ${metadata.name} -c ${name}, and correct pod.sidecars or pod.initContainers.`,
+    message: `${name} exits soon after it starts (${reason}, code ${exitCode}). Check kubectl logs ${metadata.name} -c ${name}, and correct ${fields}.`,
   };
 }
 

@@ -82,16 +82,21 @@ export const clusterStopReconciler: Reconciler = {
   reconcile: reconcileClusterStop,
 };
 
-/** Reports a pod problem that needs manual intervention. */
+const STALLED_REASON_BY_POD_PROBLEM: Readonly<Record<string, ConditionReason>> = {
+  Unschedulable: "Unschedulable",
+  ImagePull: "ImagePull",
+  SecretIncomplete: "SecretIncomplete",
+  ContainerFailing: "ContainerFailing",
+  CreateContainerConfigError: "ContainerFailing",
+};
+
+/** Reports the first pod problem that needs manual intervention. */
 function buildPodProblemConditions({ observed }: ClusterStatusContext): readonly ConditionFinding[] {
-  const stallingReasons = ["Unschedulable", "ImagePull", "SecretIncomplete", "ContainerFailing"];
-  const troubled = (observed.instances ?? []).find(({ pod }) =>
-    stallingReasons.includes(pod?.trouble?.reason ?? ""),
-  );
-  const trouble = troubled?.pod?.trouble;
-  return troubled && trouble
-    ? [stalledCondition(trouble.reason as ConditionReason, `${troubled.name}: ${trouble.message}`)]
-    : [];
+  for (const { name, pod } of observed.instances ?? []) {
+    const reason = STALLED_REASON_BY_POD_PROBLEM[pod?.trouble?.reason ?? ""];
+    if (reason) return [stalledCondition(reason, `${name}: ${pod?.trouble?.message}`)];
+  }
+  return [];
 }
 
 function buildPodRejectionConditions({ members }: ClusterStatusContext): readonly ConditionFinding[] {

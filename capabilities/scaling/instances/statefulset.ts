@@ -9,6 +9,8 @@ import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { buildDataClaimTemplate, isClaimTemplateOutdated } from "../../core/cluster/dataClaim";
 import { buildClusterOwnerReference, type StatefulSet } from "../../../lib/kube/objects";
 import { shouldOrphanData } from "../../core/cluster/deletionProtection";
+import { hasSeenDiskChange } from "../../core/cluster/podResize";
+import { buildMysqlResources } from "../../core/cluster/pods/resources";
 import { getIgnoredRestartTime } from "./rolloutRestart";
 import { buildInstanceSelector, buildMemberLabels, buildMemberPodTemplate, type MemberPodInput } from "./pod";
 
@@ -55,6 +57,9 @@ export function buildStatefulSet(input: MemberPodInput, existing?: StatefulSet):
       annotations: {
         [ANNOTATION.restartedAt]: getIgnoredRestartTime(existing),
         ...pickPreservedAnnotations(existing),
+        ...(hasSeenDiskChange(existing, buildMysqlResources(cluster)) && {
+          [ANNOTATION.ephemeralStorageChanged]: "true",
+        }),
       },
       ownerReferences: [buildClusterOwnerReference(cluster)],
     },
