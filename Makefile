@@ -127,6 +127,12 @@ test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults t
 	@$(TSX) test/sim/main.ts --schedules $(or $(SCHEDULES),100000) $(if $(FROM),--from $(FROM)) \
 		$(if $(MINUTES),--minutes $(MINUTES)) $(if $(LEDGER),--ledger)
 
+test-model: $(DEPS) ## Apply generated changes, mistakes and reverts to simulated clusters ## SEQUENCES=2000 SEED=1
+	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 test/model/model.test.ts
+
+test-model-sandbox: $(DEPS) ## Apply generated changes, mistakes and reverts to real pods, and verify every row ## STEPS=200 SEED=1 LANES=2; SHRINK=1 shortens a failing sequence
+	@STEPS=$(STEPS) SEED=$(SEED) LANES=$(LANES) SHRINK=$(SHRINK) $(TSX) test/model/sandbox/main.ts
+
 test-mutants: $(DEPS) ## Break one invariant at a time and check that the simulation detects it
 	@$(TSX) test/sim/mutants.main.ts
 

@@ -1,0 +1,46 @@
+/** Shrunk sequences that once broke a rule. Unlike seeds, they stay the same when the generator changes. */
+import { expect, test } from "vitest";
+import { edit, type Command, type Wait } from "./commands";
+import { INITIAL_SPECS } from "./environment";
+import type { Fields } from "./schema";
+import { runSequence } from "./sequences";
+import { QUICK_FORM } from "./simulated/environment";
+
+const [ONE, THREE] = INITIAL_SPECS;
+const change = (path: string, value: unknown, wait?: Wait) => edit(`MySQLCluster.${path}`, value, wait);
+const mistake = (path: string, value: unknown, wait?: Wait) =>
+  edit(`MySQLCluster.${path}`, value, wait, true);
+
+test.each<[string, Fields, Command[]]>([
+  [
+    "an ephemeral storage request is applied at once, and not by a later resize",
+    THREE,
+    [change("resources.requests.ephemeral-storage", "1Gi"), change("resources.requests.cpu", "80m")],
+  ],
+  [
+    "a pod with only a limit on ephemeral storage is resized in place",
+    THREE,
+    [change("resources.limits.ephemeral-storage", "1Gi"), change("resources.requests.cpu", "80m")],
+  ],
+  ["a change of weights announces its switchover", THREE, [change("overrides[].weight", 2)]],
+
+  [
+    "a new pod that lacks a ConfigMap is reported as stalled",
+    ONE,
+    [mistake("readReplicas[].pod.envFrom", [{ configMapRef: { name: "absent" } }])],
+  ],
+  [
+    "a failing postStart hook is reported as stalled",
+    THREE,
+    [mistake("pod.lifecycle.postStart", { exec: { command: ["sh", "-c", "exit 1"] } })],
+  ],
+  [
+    "changing the class of a new extra volume is announced as irreversible",
+    THREE,
+    [change("storage.extra[].size", "1Gi", 0), change("storage.extra[].storageClass", "disks-fixed")],
+  ],
+])("%s", async (_, spec, commands) => {
+  const { administrator, violation } = await runSequence(QUICK_FORM, spec, commands);
+  expect(violation && administrator.describe(violation)).toBeUndefined();
+  expect(administrator.counts.accepted).toBeGreaterThanOrEqual(commands.length);
+});
