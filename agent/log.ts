@@ -14,15 +14,20 @@ export interface AgentLogger {
  */
 const FLUSH_DELAY_MS = 200;
 
+/** Lines are dropped while this much output is waiting for the reader. */
+const MAX_UNREAD_BYTES = 4 << 20;
+
 /**
  * Info lines are buffered for a short time or until the process exits. Any other line flushes the buffer
- * immediately.
+ * immediately. Writing never waits for the reader, which would delay heartbeats.
  */
 export function createAgentLogger(options: {
   readonly level: string;
   readonly instance: string;
 }): AgentLogger {
-  const out = pino.destination({ fd: 1, sync: true });
+  const out = process.stdout;
+  out.on("error", () => undefined); // The agent must still stop mysqld if the reader has exited.
+  let droppedLines = 0;
   let buffered = "";
   const flush = (): void => {
     if (buffered !== "") out.write(buffered);
@@ -30,12 +35,16 @@ export function createAgentLogger(options: {
   };
   process.on("exit", flush);
   const write = (line: string): void => {
+    if (out.writableLength > MAX_UNREAD_BYTES) {
+      droppedLines += 1;
+      return;
+    }
     const isFirst = buffered === "";
     buffered += line;
     if (!line.startsWith('{"level":"info"')) flush();
     else if (isFirst) setTimeout(flush, FLUSH_DELAY_MS).unref();
   };
-  return pino(
+  const log = pino(
     {
       level: options.level,
       base: { instance: options.instance },
@@ -44,6 +53,11 @@ export function createAgentLogger(options: {
     },
     { write },
   );
+  out.on("drain", () => {
+    if (droppedLines > 0) log.warn({ droppedLines }, "dropped log lines because the log was not being read");
+    droppedLines = 0;
+  });
+  return log;
 }
 
 /** A logger for tests that discards everything. */

@@ -3,19 +3,23 @@ import { openSync, readSync } from "node:fs";
 import { pollOnSharedTimer, SHARED_POLL_INTERVAL_MS } from "./pollTimer";
 import type { AgentLogger } from "./log";
 
-/** All values are in milliseconds since the process started. */
+/** Totals since the process started. Times are in milliseconds. */
 interface ProcessTimes {
   readonly at: number;
   readonly user: number;
   readonly system: number;
   /** Time spent runnable but waiting for a CPU. */
   readonly queued: number;
+  /** The number of times that a page, usually of program code, had to be read from a disk. */
+  readonly majorFaults: number;
+  /** Time that the main thread waited for block I/O. It stays 0 unless `kernel.task_delayacct` is 1. */
+  readonly blockIo: number;
 }
 
 /**
  * Logs stalls that delay a poll by more than `limitMs`, which includes all stalls that could cost a lease.
  * The log shows where the time went: the process was running, waiting for a CPU (`queuedMs`, so the pod needs
- * more CPU), or waiting for something else, most likely a disk. Returns a function that stops watching.
+ * more CPU), or waiting for a disk (`majorFaults` and `blockIoMs`). Returns a function that stops watching.
  */
 export function watchEventLoopStalls(
   log: AgentLogger,
@@ -29,38 +33,47 @@ export function watchEventLoopStalls(
     if (stalledMs > limitMs) {
       const since = (key: keyof ProcessTimes): number => Math.round(now[key] - last[key]);
       const where = { userMs: since("user"), systemMs: since("system"), queuedMs: since("queued") };
-      log.warn({ stalledMs, ...where }, "the event loop stalled");
+      const disk = { majorFaults: since("majorFaults"), blockIoMs: since("blockIo") };
+      log.warn({ stalledMs, ...where, ...disk }, "the event loop stalled");
     }
     last = now;
   }, everyMs);
 }
 
 function readProcessTimes(): ProcessTimes {
-  const { user, system } = process.cpuUsage();
-  return { at: performance.now(), user: user / 1_000, system: system / 1_000, queued: readRunQueueMs() };
+  const { userCPUTime, systemCPUTime, majorPageFault } = process.resourceUsage();
+  return {
+    at: performance.now(),
+    user: userCPUTime / 1_000,
+    system: systemCPUTime / 1_000,
+    // The second field is the run queue time in nanoseconds (Documentation/scheduler/sched-stats.rst).
+    queued: Number(readSchedstat().split(" ")[1] ?? 0) / 1e6,
+    majorFaults: majorPageFault,
+    blockIo: parseBlockIoMs(readStat()),
+  };
+}
+
+const CLOCK_TICK_MS = 10;
+
+/** Reads field 42 of proc_pid_stat(5). Field 3 follows the command name, which may contain spaces. */
+export function parseBlockIoMs(stat: string): number {
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return Number(fields[42 - 3] ?? 0) * CLOCK_TICK_MS;
 }
 
 /**
- * The file is kept open, because opening it for every poll costs eight times as much. Returns undefined if
- * the kernel does not provide it.
+ * The file is kept open, because opening it for every poll costs eight times as much. The reader returns ""
+ * if the kernel does not provide the file.
  */
-function openSchedstat(): number | undefined {
+function createProcReader(path: string): () => string {
   try {
-    return openSync("/proc/self/schedstat", "r");
+    const file = openSync(path, "r");
+    const buffer = Buffer.alloc(1_024);
+    return () => buffer.toString("latin1", 0, readSync(file, buffer, 0, buffer.length, 0));
   } catch {
-    return undefined;
+    return () => "";
   }
 }
 
-const schedstat = openSchedstat();
-const buffer = Buffer.alloc(64);
-
-/**
- * Reads the main thread's run queue time. It is the second field of schedstat, in nanoseconds
- * (Documentation/scheduler/sched-stats.rst).
- */
-function readRunQueueMs(): number {
-  if (schedstat === undefined) return 0;
-  const text = buffer.toString("latin1", 0, readSync(schedstat, buffer, 0, buffer.length, 0));
-  return Number(text.split(" ")[1]) / 1e6;
-}
+const readSchedstat = createProcReader("/proc/self/schedstat");
+const readStat = createProcReader("/proc/thread-self/stat");

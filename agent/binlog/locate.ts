@@ -3,7 +3,7 @@
  * early as possible, because transactions to discard were written last and a month of logs can be thousands
  * of files.
  */
-import { existsSync } from "node:fs";
+import { pathExists } from "../../lib/pathExists";
 import { getErrorMessage } from "../../lib/errorMessage";
 import {
   countGtids,
@@ -41,7 +41,8 @@ export interface LocatedTransactions {
  */
 async function listLogs(index: string): Promise<string[]> {
   const files = await readBinlogIndex(index).catch(() => []);
-  return files.filter((file) => existsSync(file)).reverse();
+  const exists = await Promise.all(files.map(pathExists));
+  return files.filter((_, at) => exists[at]).reverse();
 }
 
 /** Searches the files that `index` lists. Never rejects. */

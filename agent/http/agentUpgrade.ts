@@ -5,9 +5,9 @@
  */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { promisify } from "node:util";
+import { pathExists } from "../../lib/pathExists";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { getInstanceName } from "../../api/kinds/names";
 import { replaceFileAtomically } from "../../lib/replaceFile";
@@ -96,7 +96,7 @@ async function upgradeAgent(
       reason: "this agent cannot be upgraded in place because it does not run from a bundle",
     };
   const next = getCanaryBundlePath(ports.bundle);
-  if (existsSync(next))
+  if (await pathExists(next))
     return {
       status: 409,
       reason: "the previous agent upgrade is still being verified; retry in a few seconds",

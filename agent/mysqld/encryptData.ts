@@ -3,10 +3,10 @@
  * any client can connect. A new data directory is initialised without a keyring, and a restored one may
  * contain unencrypted user tables.
  */
-import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { escapeId } from "mysql2";
+import { pathExists } from "../../lib/pathExists";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { SET_SESSION_OPTIONS_SQL } from "./connect";
 import { redactMysqlError, type MysqldServer } from "./server";
@@ -80,7 +80,7 @@ export async function encryptExistingData(server: MysqldServer, hasServed: boole
     return runUnloggedOnFencedServer(server, [`DROP TABLE ${MARKER_TABLE}`]);
   const problem = rejected ?? `some tablespaces are still unencrypted (${examples.join(", ")})`;
   const override = join(dirname(server.options.paths.datadir), "allow-plain-tables");
-  if (!hasServed && !existsSync(override))
+  if (!hasServed && !(await pathExists(override)))
     throw new Error(
       `${problem}. Fix the cause, or create the file ${override} in the pod to start with unencrypted tables`,
     );

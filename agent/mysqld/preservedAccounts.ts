@@ -5,10 +5,10 @@
  * not be.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { escape, escapeId } from "mysql2";
+import { pathExists } from "../../lib/pathExists";
 import { fsyncPath } from "../../lib/fsyncPath";
 import { connectToMysqld } from "./connect";
 import type { AccountSecrets } from "./options";
@@ -84,7 +84,7 @@ export async function savePreservedAccounts(context: AccountPreservationContext)
 export async function loadPreservedAccountsSql(
   context: AccountPreservationContext,
 ): Promise<readonly string[]> {
-  if (!existsSync(getPreservedAccountsPath(context))) return [];
+  if (!(await pathExists(getPreservedAccountsPath(context)))) return [];
   const encrypted = await readFile(getPreservedAccountsPath(context));
   const { password, previousPassword } = context.secrets.system;
   const kept = JSON.parse(

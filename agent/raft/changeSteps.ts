@@ -1,6 +1,6 @@
 /** The individual steps of a configuration change. */
 import { computeBackoffMs } from "../../lib/backoff";
-import { isSoleVoter, renewLease, sendHeartbeats } from "./sendHeartbeats";
+import { buildLeaseAction, isSoleVoter, renewLease, sendHeartbeats } from "./sendHeartbeats";
 import { containsGtidText, buildMarkerGtid } from "./logComparison";
 import { chainSteps, persistState, withoutActions, startMysqldAction } from "./state";
 import type {
@@ -41,17 +41,23 @@ export function installConfiguration(
 ): RaftStepResult {
   return chainSteps(
     renewLease(state, input),
-    limitSoleVoterLease,
+    (current) => switchWatchdogLease(current, config),
     (current) => persistState(current, { config, left }),
     (current) => sendHeartbeats(current, input),
   );
 }
 
-/** The watchdog must enforce the lease again before a second voter joins (I7). */
-function limitSoleVoterLease(state: RaftState): RaftStepResult {
+/**
+ * The watchdog must enforce the lease again before a second voter joins (I7). It is suspended before the
+ * second voter's removal is written, because no reply renews the lease during that write. This is safe even
+ * if the write is lost: one of two voters cannot be elected without the other.
+ */
+function switchWatchdogLease(state: RaftState, config: RaftConfiguration): RaftStepResult {
   const { role, writable } = state;
-  if (role.role !== "leader" || !writable || !isSoleVoter(state)) return withoutActions(state);
-  return [state, [{ do: "lease", until: role.leaseUntil }]];
+  const next: RaftState = { ...state, durable: { ...state.durable, config } };
+  if (role.role !== "leader" || !writable || isSoleVoter(state) === isSoleVoter(next))
+    return withoutActions(state);
+  return [state, [buildLeaseAction(next, role.leaseUntil)]];
 }
 
 export function writeChangeMarker(

@@ -402,7 +402,7 @@ function onFailed(state: RaftState, { name, term, reason }: Failure, input: Raft
     case "rewind":
     case "clone":
       return onFollowerActionFailed({ ...state, startError: reason }, name, input);
-    case "fence": // Always retried. If it cannot succeed, the supervisor's watchdog kills mysqld.
+    case "fence": // Always retried. Meanwhile the watchdog kills mysqld, unless this is the only voter.
       return fenceIfWritable({ ...state, fencing: false });
     default:
       return term === state.durable.term

@@ -3,7 +3,7 @@
  * status all use these functions (I7, I9).
  */
 import type { MemberRole } from "../../api/wire/memberStatus";
-import { isVoter } from "../raft";
+import { isSoleVoter, isVoter } from "../raft";
 import type { RaftState } from "../raft/types";
 
 export interface ServingStateInput {
@@ -18,10 +18,11 @@ export interface ServingStateInput {
   readonly catchingUp?: boolean;
 }
 
-/** True only while the lease holds and the primary is open for writes (I7). */
+/** True only while the lease holds and the primary is open for writes (I7). A sole voter's always holds. */
 export function isServingAsPrimary({ state, now, gateOpen }: ServingStateInput): boolean {
   const { role } = state;
-  return gateOpen && role.role === "leader" && role.phase === "open" && role.leaseUntil > now;
+  if (!gateOpen || role.role !== "leader" || role.phase !== "open") return false;
+  return role.leaseUntil > now || isSoleVoter(state);
 }
 
 /**

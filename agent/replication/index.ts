@@ -99,6 +99,8 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     const running = isFenced ? this.server.runningPid !== undefined : state.kind === "serve";
     const unsafeData = mayHaveLostUnflushedData(this.options.host.host, this.options.bootId);
     const writable = running && !isFenced && (state.armed || (await this.mayBeWritable()));
+    // I7: a disarmed watchdog may still hold an unlimited lease from the previous agent. Disarming clears it.
+    if (!state.armed) await this.watchdog(false);
     // Start observing here, because a running mysqld may be fenced and reused without a restart.
     if (running) this.observer.start();
     // `started` must be the first event the core sees.

@@ -108,3 +108,18 @@ test("waits for the fencing sessions, and opens the failover sessions in the bac
   await openFenceSessions(server as unknown as Mysqld);
   expect(calls).toEqual(["control", "fence", "replica"]);
 });
+
+test("I7: a new agent clears any lease that its predecessor renewed after mysqld had exited", async () => {
+  const requests: unknown[] = [];
+  await listen("supervisor", (socket) =>
+    socket.on("data", (data) => {
+      for (const line of data.toString().trim().split("\n")) {
+        const { id, ...request } = JSON.parse(line) as { id: number };
+        requests.push(request);
+        socket.write(`${JSON.stringify({ id, ok: true, state: { armed: false } })}\n`);
+      }
+    }),
+  );
+  await createAgentMysqld().inspect();
+  expect(requests).toContainEqual({ do: "arm", armed: false });
+});

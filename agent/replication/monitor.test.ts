@@ -168,3 +168,30 @@ describe("when a client's lock blocks the probe", () => {
     await (await open(file, "r")).close();
   });
 });
+
+test("the time for which the agent was paused does not count as a stall of mysqld", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
+  const server = {
+    armedWith: 0,
+    options: { log: () => undefined, paths: { datadir: "/" } },
+    limits: { monitorMs: 1_000, stalledMs: 10_000, fullMs: 10_000 },
+    session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
+  };
+  const emit = vi.fn();
+  const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, emit, guard);
+  const pollAt = async (seconds: number[]) => {
+    for (const second of seconds) {
+      now.mockReturnValue(second * 1_000);
+      await vi.advanceTimersByTimeAsync(1_000);
+    }
+  };
+  monitor.start(3);
+  monitor.opened();
+  await pollAt([1, 30]);
+  expect(emit).not.toHaveBeenCalled();
+  await pollAt([32, 34, 36, 38, 40]);
+  expect(emit).toHaveBeenCalledWith({ type: "stalled", term: 3 });
+  monitor.stop();
+});

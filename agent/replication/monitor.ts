@@ -43,6 +43,8 @@ const DISK_CHECK_INTERVAL_MS = 500;
 const QUERY_TIMEOUT_MS = 2_000;
 /** The interval between repeated `stalled` events. */
 const STALL_REPEAT_MS = 10_000;
+/** A gap this long between two ticks means that the agent was paused and could not read any response. */
+const AGENT_PAUSE_MS = 5_000;
 /** A new primary defers its own work this long, so that waiting clients can log in and commit first. */
 export const CLIENT_HEAD_START_MS = 150;
 
@@ -55,6 +57,9 @@ export class PrimaryHealthMonitor {
   private lockedAt: number | undefined;
   private unresponsiveSince: number | undefined;
   private stallReportedAt = -Infinity;
+  private awakeAt = Infinity;
+  /** The end of the agent's last pause. A stall of mysqld is measured from then at the earliest. */
+  private resumedAt = -Infinity;
   /** The free bytes on the volume at the last check. */
   private free = Infinity;
   private diskCheckedAt = -Infinity;
@@ -120,6 +125,7 @@ export class PrimaryHealthMonitor {
       this.growth =
       this.limit =
         undefined;
+    this.awakeAt = performance.now();
     this.timer = setInterval(() => void this.tick(), this.server.limits.monitorMs);
     this.free = Infinity;
     this.readFree().catch(() => undefined);
@@ -162,7 +168,13 @@ export class PrimaryHealthMonitor {
       this.server.session(`nudge${slot}`).abort(new Error("this member is no longer the primary"));
   }
 
+  private detectAgentPause(now: number): void {
+    if (now - this.awakeAt > AGENT_PAUSE_MS) this.resumedAt = now;
+    this.awakeAt = now;
+  }
+
   private async tick(): Promise<void> {
+    this.detectAgentPause(performance.now());
     if (this.busy) return;
     this.busy = true;
     const { armedWith } = this.server;
@@ -324,6 +336,7 @@ export class PrimaryHealthMonitor {
    */
   private reportIfStalled(): void {
     const now = performance.now();
+    this.detectAgentPause(now);
     if (!this.isStalled(now)) this.stallReportedAt = -Infinity;
     else if (now - this.stallReportedAt >= STALL_REPEAT_MS) {
       this.stallReportedAt = now;
@@ -334,6 +347,7 @@ export class PrimaryHealthMonitor {
   private isStalled(now: number): boolean {
     const { stalledMs, fullMs } = this.server.limits;
     const limitMs = this.isOpen && this.isFull ? fullMs : stalledMs;
+    if (now - this.resumedAt < limitMs) return false;
     const { movedAt } = this.blockedWrites;
     // A large commit that is sent to replicas holds up the probe, too.
     const isLate = (since = Infinity, moreMs = 0): boolean =>

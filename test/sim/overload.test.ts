@@ -69,3 +69,20 @@ test("I7: the watchdog fences a stalled primary again after a single instance is
   expect(sim.tryRunUntil(5_000, () => !leader.mysqld.up)).toBe(true);
   settleSimulation(sim);
 });
+
+test.each(SEEDS)("scaling from 3 to 1 keeps the primary when its disk is slow (seed %i)", (seed) => {
+  const { sim, leader, followers } = simulateHealthyCluster({ seed, shape: { voters: 3 } });
+  slowDown(leader, 3_000, 4_000);
+  for (const { name } of followers) sim.controller.drop(name);
+  expect(sim.tryRunUntil(30_000, () => !leader.mysqld.openForWrites)).toBe(false);
+  expect(leader.durable.config.voters).toHaveLength(1);
+});
+
+test.each(SEEDS)("scaling from 1 to 3 keeps the primary when its disk is slow (seed %i)", (seed) => {
+  const { sim, leader } = simulateHealthyCluster({ seed, shape: { voters: 1, spares: 2 } });
+  const { term } = leader.durable;
+  slowDown(leader, 1_000, 3_000);
+  for (const name of ["m-1", "m-2"]) sim.controller.add("voter", name);
+  awaitVoters(sim, 3);
+  expect(requireWritableLeader(sim).durable.term).toBe(term);
+});
