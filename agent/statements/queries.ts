@@ -3,6 +3,7 @@ import type { StatementCost, StatementExample } from "../../api/wire/statements"
 import type { SqlRow } from "../mysqld/session";
 import type { MysqldDiagnosticsPort, SqlBatchRunner } from "../replication/control";
 import type { StatementTotals } from "./totals";
+import { isUserStatement, SYSTEM_DATABASE } from "./userStatements";
 
 const QUERY_TIMEOUT_MS = 10_000;
 const TABLE = "performance_schema.events_statements_summary_by_digest";
@@ -30,15 +31,16 @@ export async function queryDigestTotals(
     [
       "SELECT @@performance_schema p",
       `SELECT SCHEMA_NAME db, DIGEST d, COUNT_STAR c, SUM_TIMER_WAIT t, SUM_ROWS_EXAMINED e, SUM_ROWS_SENT s,
-        SUM_ERRORS f FROM ${TABLE}
-        WHERE DIGEST IS NOT NULL AND (SCHEMA_NAME IS NOT NULL OR DIGEST_TEXT NOT REGEXP '^(SET|SHOW|SELECT @@)|_schema\`')
-        ${recentFilter}`,
+        SUM_ERRORS f, IF(SCHEMA_NAME NOT REGEXP '${SYSTEM_DATABASE.source}', '', DIGEST_TEXT) x FROM ${TABLE}
+        WHERE DIGEST IS NOT NULL ${recentFilter}`,
     ],
     QUERY_TIMEOUT_MS,
   );
   if (Number(on?.[0]?.["p"]) !== 1) return undefined;
   return new Map(
-    (rows ?? []).map((row) => [buildDigestKey(getText(row, "db"), String(row["d"])), parseTotals(row)]),
+    (rows ?? [])
+      .filter((row) => isUserStatement(getText(row, "db"), getText(row, "x") ?? ""))
+      .map((row) => [buildDigestKey(getText(row, "db"), String(row["d"])), parseTotals(row)]),
   );
 }
 

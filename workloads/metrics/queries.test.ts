@@ -59,3 +59,9 @@ test.each([
 ])("reports the location of the error in a query file with %s", (_, text, message) =>
   expect(() => parseCustomQueries("q", text)).toThrow(message),
 );
+
+test("rejects rows that would produce duplicate series", () => {
+  const [query] = parseCustomQueries("queries.yaml", ORDERS);
+  const rows = [1, 2].map((open) => ({ status: "new", open }));
+  expect(() => convertRowsToMetrics(query, rows, {})).toThrow("several rows have the same labels");
+});

@@ -101,6 +101,11 @@ export function convertRowsToMetrics(
   return new Map(
     values.map(({ name: column, usage, description }): readonly [string, MetricFamily] => {
       const name = `${query.name}_${column}`;
+      const series = rows.filter((row) => toSampleValue(row[column]) !== undefined).map(formatRowLabels);
+      if (new Set(series).size < series.length)
+        throw new Error(
+          "several rows have the same labels. Add a LABEL column that distinguishes them, or aggregate them",
+        );
       const samples = rows.flatMap((row) => {
         const value = toSampleValue(row[column]);
         return value === undefined ? [] : [`${name}{${formatRowLabels(row)}} ${value}`];
