@@ -29,7 +29,10 @@ export interface CapabilityRuntime {
   /** Its steps in each cluster's reconcile. Their position in this list does not affect their order. */
   readonly reconcilers: readonly Reconciler[];
   readonly background?: readonly BackgroundReconciler[];
-  readonly gauges?: Pick<ControllerMetricSources, "backups" | "archives">;
+  readonly gauges?: Pick<
+    ControllerMetricSources,
+    "backups" | "archives" | "backupHistory" | "failedAccounts"
+  >;
 }
 
 /** Work that runs outside the per-cluster queue. It must never disrupt an instance. */

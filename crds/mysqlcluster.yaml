@@ -2457,10 +2457,15 @@ spec:
                         labels: *objectLabels
                     alerts:
                       type: object
-                      description: Alerting rules, in the PrometheusRule <cluster>.
+                      description: Alerting rules, in the PrometheusRule <cluster>. Its labels default to podMonitor.labels.
                       properties:
                         enabled: { type: boolean, default: true, description: "If false, Porpoise does not create this resource." }
                         labels: *objectLabels
+                        runbookUrl:
+                          type: string
+                          maxLength: 512
+                          pattern: "^https?://[^#{} ]+$"
+                          description: URL of your copy of the runbooks page. Each alert's runbook_url adds its own anchor.
                     queriesFrom:
                       type: array
                       maxItems: 8

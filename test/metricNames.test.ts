@@ -7,7 +7,7 @@ import { createAgentMetrics } from "../agent/http/metrics";
 import { EMPTY_MEMBER_HISTORY } from "../agent/topology/history";
 import { HealthServer } from "../capabilities/core/installation/healthServer";
 import { createControllerMetrics } from "../capabilities/core/run/metrics";
-import { buildSampleMemberStatus } from "./kit/controller/fakes";
+import { buildSampleCluster, buildSampleMemberStatus } from "./kit/controller/fakes";
 import { AdmissionMetrics } from "../webhooks/metrics";
 
 const NOW = 1_800_000_000;
@@ -76,6 +76,8 @@ async function controllerText(): Promise<string> {
     oldestMs: () => 10,
     watches: () => [{ watch: "pods", ageMs: 1_000, missed: 3, refused: false }],
     namespaces: () => [{ namespace: "retail", refused: false }],
+    known: () => [buildSampleCluster()],
+    backupHistory: () => ({ expectedSinceMs: NOW * 1_000 }),
     backups: () => [{ cluster: "retail/shop", endedSeconds: NOW }],
     archives: () => [{ cluster: "retail/shop", lagSeconds: 12, fromSeconds: NOW, toSeconds: NOW }],
   });

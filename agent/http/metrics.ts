@@ -45,7 +45,8 @@ function addGauges(registry: Registry, source: AgentMetricsSource): void {
       registers: [registry],
       collect() {
         const value = read();
-        this.reset();
+        // reset() would leave a metric without labels at 0, but an unknown value must be absent.
+        this.remove();
         if (value !== undefined) this.set(value);
       },
     });
@@ -137,7 +138,7 @@ function addCommitCounters(registry: Registry, source: AgentMetricsSource): void
       registers: [registry],
       collect() {
         const count = read();
-        this.reset();
+        this.remove();
         if (count !== undefined) this.inc(count);
       },
     });

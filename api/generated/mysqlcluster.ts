@@ -1603,12 +1603,14 @@ export interface MySQLClusterSpecMonitoringDashboard {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** Alerting rules, in the PrometheusRule <cluster>. */
+/** Alerting rules, in the PrometheusRule <cluster>. Its labels default to podMonitor.labels. */
 export interface MySQLClusterSpecMonitoringAlerts {
   /** If false, Porpoise does not create this resource. Default: true. */
   readonly enabled?: boolean;
   /** Labels added to the object so that Prometheus or Grafana selects it. */
   readonly labels?: Readonly<Record<string, string>>;
+  /** URL of your copy of the runbooks page. Each alert's runbook_url adds its own anchor. */
+  readonly runbookUrl?: string;
 }
 
 export interface MySQLClusterSpecMonitoringQueriesFromItem {
@@ -1630,7 +1632,7 @@ export interface MySQLClusterSpecMonitoring {
   readonly podMonitor?: MySQLClusterSpecMonitoringPodMonitor;
   /** Grafana dashboards, in the ConfigMap <cluster>-dashboard. */
   readonly dashboard?: MySQLClusterSpecMonitoringDashboard;
-  /** Alerting rules, in the PrometheusRule <cluster>. */
+  /** Alerting rules, in the PrometheusRule <cluster>. Its labels default to podMonitor.labels. */
   readonly alerts?: MySQLClusterSpecMonitoringAlerts;
   /** Files with custom queries whose results are exported as metrics. The queries run on a replica. Anyone who can edit these files can read the cluster's data. */
   readonly queriesFrom?: readonly MySQLClusterSpecMonitoringQueriesFromItem[];

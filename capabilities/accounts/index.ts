@@ -34,6 +34,7 @@ export const accountsCapability: CapabilityDefinition = {
         })),
       ],
       reconcilers: [credentialsReconciler, createAccountAccessReconciler(accounts.places)],
+      gauges: { failedAccounts: (cluster) => accounts.listFailed(cluster) },
       background: [{ resync: () => accounts.sweep(), stop: () => accounts.stop() }],
     };
   },

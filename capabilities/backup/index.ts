@@ -68,7 +68,11 @@ export const backupCapability: CapabilityDefinition = {
         { resync: (time) => sweepRestores({ kube, log, open: restores.open }, time) },
         { resync: (time) => loops.sweep(time) },
       ],
-      gauges: { backups: () => book.listLastSuccessTimes(), archives: () => archives.collectMetrics(now()) },
+      gauges: {
+        backupHistory: (cluster) => book.summariseCluster(cluster),
+        backups: () => book.listLastSuccessTimes(),
+        archives: () => archives.collectMetrics(now()),
+      },
     };
   },
 };

@@ -165,3 +165,25 @@ test("the PodMonitor, dashboard and alerts can be disabled without the exporter"
   expect(listMonitoringObjects()).toEqual(["Deployment shop-exporter", "MySQLUser shop-exporter"]);
   expect(annotation()).toBeUndefined();
 });
+
+test("the alerts inherit the PodMonitor's labels and link to the configured runbooks", async () => {
+  const alerts = { runbookUrl: "https://wiki.example.com/runbooks" };
+  await w.createReadyCluster({ monitoring: { podMonitor: { labels: { release: "stack" } }, alerts } });
+  const rule = w.kube.find("PrometheusRule retail/shop");
+  expect(rule?.metadata.labels).toMatchObject({ release: "stack" });
+  expect(JSON.stringify(rule)).toContain(
+    '"runbook_url":"https://wiki.example.com/runbooks#porpoisememberdown"',
+  );
+});
+
+test("a replica cluster serves only its agents' metrics until it is promoted", async () => {
+  secret("shop-exporter-mysql");
+  const containers = () => w.kube.find<Deployment>(DEPLOYMENT)?.spec?.template.spec?.containers;
+  await w.createReadyCluster({ monitoring: {} });
+  w.applySpec({ monitoring: {}, replicaOf: { cluster: "shop", namespace: "east" } });
+  await w.run();
+  expect(containers()).toHaveLength(1);
+  w.applySpec({ monitoring: {} });
+  await w.run();
+  expect(containers()).toHaveLength(2);
+});

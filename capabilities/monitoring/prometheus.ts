@@ -58,6 +58,6 @@ export function buildPrometheusRule(
     apiVersion: PROMETHEUS_API_VERSION,
     kind: "PrometheusRule",
     metadata: buildMonitoringMetadata(cluster, resourceNames.monitor(name), wanted.labels),
-    spec: { groups: buildClusterRuleGroups({ namespace, cluster: name }) },
+    spec: { groups: buildClusterRuleGroups({ namespace, cluster: name }, wanted.runbookUrl) },
   } as KubeObject;
 }

@@ -90,9 +90,12 @@ async function applyMonitoring(
   const accounts = buildMonitoringAccounts({ cluster, wanted, isCertified });
   const { foreign } = await applyAccounts(context, accounts, unwatched);
   const prometheus = await applyPrometheusObjects(context, wanted, unwatched);
-  const missingSecrets = await findMissingSecrets(context, accounts, stored);
+  // A replica cluster's accounts are created at its promotion. Until then, a login would report MySQL as down.
+  const canLogIn = cluster.spec.replicaOf === undefined || cluster.status?.replicaOf?.state === "Writing";
+  const collected = canLogIn ? wanted : { ...wanted, exporter: { enabled: false }, queriesFrom: [] };
+  const missingSecrets = canLogIn ? await findMissingSecrets(context, accounts, stored) : [];
   const isReady = !isStopRequested(cluster) && missingSecrets.length === 0;
-  const input = { cluster, wanted, isCertified, isAnnotated: prometheus.isAnnotated, isReady };
+  const input = { cluster, wanted: collected, isCertified, isAnnotated: prometheus.isAnnotated, isReady };
   const hasDashboard = wanted.dashboard?.enabled !== false;
   if (!hasDashboard) await deleteOwnedObject(context, dashboardRef(name));
   const dashboards = hasDashboard ? [buildDashboardConfigMap(cluster, wanted.dashboard ?? {})] : [];
@@ -140,7 +143,9 @@ async function applyPrometheusObjects(
   const { podMonitor: podMonitorSpec = {}, alerts = {} } = wanted;
   const objects = [
     ...(podMonitorSpec.enabled === false ? [] : [buildPodMonitor(cluster, podMonitorSpec)]),
-    ...(alerts.enabled === false || isStopRequested(cluster) ? [] : [buildPrometheusRule(cluster, alerts)]),
+    ...(alerts.enabled === false || isStopRequested(cluster)
+      ? []
+      : [buildPrometheusRule(cluster, { labels: podMonitorSpec.labels, ...alerts })]),
   ];
   const surplus = (["PodMonitor", "PrometheusRule"] as const).filter(
     (kind) => !objects.some((object) => object.kind === kind),

@@ -3,24 +3,35 @@ groups:
   - name: porpoise-goals
     rules:
       - record: porpoise:writable
-        expr: clamp_max(sum by (namespace, cluster) (max_over_time(porpoise_primary[1m])), 1)
+        expr: ((max by (namespace, cluster) (max_over_time(porpoise_primary[1m]) or 0 * porpoise_agent_up) and on (namespace, cluster) (porpoise_cluster_active or max by (namespace, cluster) (max_over_time(porpoise_primary[7d]) == 1))) or (max by (namespace, cluster) (porpoise_cluster_available) and max by (namespace, cluster) (porpoise_cluster_monitored == 1)) or 0 * max by (namespace, cluster) (porpoise_cluster_monitored == 1)) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
       - record: porpoise:writable:ratio_5m
-        expr: (avg_over_time(porpoise:writable[5m]) < (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[5m])) / 300)) or (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[5m])) / 300)
+        expr: (avg_over_time(porpoise:writable[5m]) < (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[5m])) / 300)) or (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[5m])) / 300) or avg_over_time(porpoise:writable[5m])
       - record: porpoise:writable:ratio_1h
-        expr: (avg_over_time(porpoise:writable[1h]) < (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[1h])) / 3600)) or (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[1h])) / 3600)
+        expr: (avg_over_time(porpoise:writable[1h]) < (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[1h])) / 3600)) or (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[1h])) / 3600) or avg_over_time(porpoise:writable[1h])
       - record: porpoise:writable:ratio_30d
-        expr: (avg_over_time(porpoise:writable[30d]) < (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[30d])) / 2592000)) or (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[30d])) / 2592000)
+        expr: (avg_over_time(porpoise:writable[30d]) < (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[30d])) / 2592000)) or (1 - sum by (namespace, cluster) (increase(porpoise_outage_seconds_total[30d])) / 2592000) or avg_over_time(porpoise:writable[30d])
   - name: porpoise-clusters
     rules:
+      - alert: PorpoiseNoMetrics
+        expr: (max by (namespace, cluster) (porpoise_cluster_monitored == 1) unless on (namespace, cluster) porpoise_agent_up) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Metrics for MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} are missing, so alerts that depend on them cannot fire.
+          description: Check status.pending of the MySQLCluster, and check that Prometheus discovers the cluster's exporter pod.
+          page: docs/monitoring.md#missing-metrics
+          runbook_url: docs/runbooks.md#porpoisenometrics
       - alert: PorpoiseNobodyWrites
-        expr: sum by (namespace, cluster) (porpoise_primary) == 0
+        expr: (((max by (namespace, cluster) (porpoise_primary or 0 * porpoise_agent_up) and on (namespace, cluster) (porpoise_cluster_active or max by (namespace, cluster) (max_over_time(porpoise_primary[7d]) == 1))) or (max by (namespace, cluster) (porpoise_cluster_available) and max by (namespace, cluster) (porpoise_cluster_monitored == 1)) or 0 * max by (namespace, cluster) (porpoise_cluster_monitored == 1)) == 0) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} has no primary and is not accepting writes.
+          summary: 'MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} has no reachable primary.{{ range printf "max by (condition, reason) (porpoise_cluster_trouble{namespace=''%s'',cluster=''%s'',condition=~''Available|Stalled|StorageHealthy''})" $labels.namespace $labels.cluster | query | sortByLabel "condition" }} {{ .Labels.condition }}: {{ .Labels.reason }}.{{ end }}'
           description: Run kubectl porpoise status to see which members are down, and bring a majority back online.
           page: docs/failover.md#failure-scenarios
+          runbook_url: docs/runbooks.md#porpoisenobodywrites
       - alert: PorpoiseCommitsWait
         expr: max by (namespace, cluster) (porpoise_commits_waiting) > 0 and sum by (namespace, cluster) (rate(porpoise_acknowledgement_waits_total[2m])) == 0
         for: 1m
@@ -30,8 +41,9 @@ groups:
           summary: All commits in MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} are blocked by a transaction that the replicas have not yet received.
           description: The cluster's Available condition identifies the session. Let it finish and use smaller transactions, or check whether the replicas are overloaded.
           page: docs/troubleshooting.md#a-session-that-blocks-all-writes
+          runbook_url: docs/runbooks.md#porpoisecommitswait
       - alert: PorpoiseNoSpareVoter
-        expr: max by (namespace, cluster) (porpoise_voters_alive) <= max by (namespace, cluster) (porpoise_voters_needed) and max by (namespace, cluster) (porpoise_voters_alive) < max by (namespace, cluster) (porpoise_voters)
+        expr: (max by (namespace, cluster) (porpoise_voters_alive) <= max by (namespace, cluster) (porpoise_voters_needed) and max by (namespace, cluster) (porpoise_voters_alive) < max by (namespace, cluster) (porpoise_voters)) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 5m
         labels:
           severity: warning
@@ -39,15 +51,37 @@ groups:
           summary: 'MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} will stop accepting writes if it loses another member (reachable voting members: {{ $value }}).'
           description: Run kubectl porpoise status to find the unavailable member, then bring it back online or rebuild it.
           page: docs/troubleshooting.md#symptoms
+          runbook_url: docs/runbooks.md#porpoisenosparevoter
       - alert: PorpoiseMemberDown
-        expr: max by (namespace, cluster, instance) (mysql_up) == 0
+        expr: (max by (namespace, cluster, instance) (mysql_up == 0 or porpoise_agent_up == 0 or (porpoise_mysqld_up == 0 unless on (namespace, cluster, instance) porpoise_role{role="witness"}))) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: MySQL is not responding on member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }}.
+          summary: Member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} is not responding.
           description: Run kubectl porpoise status to see the member's state and the cause.
           page: docs/troubleshooting.md#symptoms
+          runbook_url: docs/runbooks.md#porpoisememberdown
+      - alert: PorpoiseMemberRestarting
+        expr: (max by (namespace, cluster, instance) (resets(porpoise_agent_up[30m]) > 3 or resets(porpoise_mysqld_up[30m]) > 3)) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} has gone down {{ $value }} times in 30 minutes.
+          description: Check whether the member's pod was OOMKilled, and read the log of its previous container.
+          page: docs/troubleshooting.md#symptoms
+          runbook_url: docs/runbooks.md#porpoisememberrestarting
+      - alert: PorpoiseClusterStalled
+        expr: max by (namespace, cluster, reason) (porpoise_cluster_trouble{condition="Stalled"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} needs manual intervention: {{ $labels.reason }}.'
+          description: The cluster's Stalled condition gives the cause and the remedy.
+          page: docs/troubleshooting.md#conditions
+          runbook_url: docs/runbooks.md#porpoiseclusterstalled
       - alert: PorpoiseReplicaBehind
         expr: porpoise_replication_lag_seconds > 30 and on (namespace, cluster, instance) porpoise_role{role="replica"}
         for: 5m
@@ -57,15 +91,47 @@ groups:
           summary: Replica {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} has a replication lag of {{ $value | humanizeDuration }}.
           description: Lag delays a failover, because the replica must catch up first. Look for long transactions and tables without a primary key.
           page: docs/troubleshooting.md#symptoms
+          runbook_url: docs/runbooks.md#porpoisereplicabehind
       - alert: PorpoiseReplicationStopped
-        expr: min by (namespace, cluster, instance) (mysql_slave_status_replica_sql_running{role=~"replica|learner"}) == 0
-        for: 5m
+        expr: min by (namespace, cluster, instance) (avg_over_time(mysql_slave_status_replica_sql_running{role=~"replica|learner"}[3m])) < 0.5
+        for: 4m
         labels:
           severity: warning
         annotations:
           summary: The replication SQL thread has stopped on replica {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }}.
           description: Run kubectl porpoise status to see the replication error.
           page: docs/troubleshooting.md#symptoms
+          runbook_url: docs/runbooks.md#porpoisereplicationstopped
+      - alert: PorpoiseReplicaClusterStalled
+        expr: (max by (namespace, cluster) (porpoise_site_stalled) == 1) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Replica cluster {{ $labels.namespace }}/{{ $labels.cluster }} is not replicating from its source.
+          description: Check status.replicaOf.message of the MySQLCluster for the cause.
+          page: docs/disaster-recovery.md
+          runbook_url: docs/runbooks.md#porpoisereplicaclusterstalled
+      - alert: PorpoiseReplicaClusterBehind
+        expr: (max by (namespace, cluster) (porpoise_site_lag_seconds) - max by (namespace, cluster) (porpoise_site_delay_seconds) > 300) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Replica cluster {{ $labels.namespace }}/{{ $labels.cluster }} lags {{ $value | humanizeDuration }} more than its configured delay.
+          description: Check the connection to the source, and look for long transactions.
+          page: docs/disaster-recovery.md
+          runbook_url: docs/runbooks.md#porpoisereplicaclusterbehind
+      - alert: PorpoiseTransactionsDiscarded
+        expr: max by (namespace, cluster) (porpoise_site_discarded) == 1 and min by (namespace, cluster) (min_over_time(porpoise_site_discarded[1d])) == 0
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} discarded transactions when it rejoined after a forced promotion.
+          description: Review the file named in status.replicaOf.givenUp, and reapply the changes that you need.
+          page: docs/disaster-recovery.md#rejoining-a-recovered-site
+          runbook_url: docs/runbooks.md#porpoisetransactionsdiscarded
       - alert: PorpoiseDiverged
         expr: max by (namespace, cluster, instance) (porpoise_diverged) == 1
         for: 1m
@@ -75,6 +141,7 @@ groups:
           summary: Replica {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} has errant transactions that did not come from a primary.
           description: A client wrote directly to the replica. Review the errant transactions, then rebuild the member.
           page: docs/troubleshooting.md#symptoms
+          runbook_url: docs/runbooks.md#porpoisediverged
       - alert: PorpoiseExternalAcknowledger
         expr: max by (namespace, cluster, account, address) (porpoise_external_acknowledger) == 1
         for: 0m
@@ -84,6 +151,7 @@ groups:
           summary: Account {{ $labels.account }} connected to {{ $labels.namespace }}/{{ $labels.cluster }} from {{ $labels.address }} as a semi-synchronous replica and was disconnected.
           description: Set rpl_semi_sync_replica_enabled=OFF on that replica, then run START REPLICA there.
           page: docs/failover.md#external-replicas-and-cdc-clients
+          runbook_url: docs/runbooks.md#porpoiseexternalacknowledger
       - alert: PorpoiseAgentLacksSafetyFix
         expr: porpoise_cluster_trouble{condition="AgentsPatched",reason="DataSafetyFixMissing"} == 1
         for: 15m
@@ -93,8 +161,29 @@ groups:
           summary: Agents of {{ $labels.namespace }}/{{ $labels.cluster }} lack a data-safety fix of the installed Porpoise release.
           description: 'Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted.'
           page: docs/failover.md#agents-that-lack-a-data-safety-fix
+          runbook_url: docs/runbooks.md#porpoiseagentlackssafetyfix
+      - alert: PorpoiseAccountFailed
+        expr: max by (namespace, cluster, kind) (porpoise_accounts_failed) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} has {{ $labels.kind }} objects in phase Failed (count: {{ $value }}).'
+          description: Run kubectl get mysqlusers,mysqldatabases, and read the conditions of the failed objects.
+          page: docs/accounts.md
+          runbook_url: docs/runbooks.md#porpoiseaccountfailed
+      - alert: PorpoiseBackupFailed
+        expr: (max by (namespace, cluster) (porpoise_backup_failed) == 1) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The most recent backup of MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} to one of its stores failed.
+          description: Check the status of the failed MySQLBackup for the cause.
+          page: docs/backup.md#monitoring-backup-age
+          runbook_url: docs/runbooks.md#porpoisebackupfailed
       - alert: PorpoiseBackupOverdue
-        expr: time() - (porpoise_last_good_backup_timestamp_seconds > 0) > 2 * 86400
+        expr: (time() - ((max by (namespace, cluster) (porpoise_last_good_backup_timestamp_seconds) > 0) < max by (namespace, cluster) (porpoise_backup_expected_since_timestamp_seconds))) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 10m
         labels:
           severity: warning
@@ -102,17 +191,19 @@ groups:
           summary: The last successful backup of MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} old.
           description: Check the status of the cluster's most recent MySQLBackup for the cause.
           page: docs/backup.md#monitoring-backup-age
+          runbook_url: docs/runbooks.md#porpoisebackupoverdue
       - alert: PorpoiseNeverBackedUp
-        expr: porpoise_last_good_backup_timestamp_seconds == 0
-        for: 26h
+        expr: (max by (namespace, cluster) (porpoise_last_good_backup_timestamp_seconds) == 0 and max by (namespace, cluster) (porpoise_backup_expected_since_timestamp_seconds)) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 10m
         labels:
           severity: warning
         annotations:
           summary: MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} has a backup schedule, but no backup has succeeded.
           description: Check the status of the cluster's most recent MySQLBackup for the cause.
           page: docs/backup.md#monitoring-backup-age
+          runbook_url: docs/runbooks.md#porpoiseneverbackedup
       - alert: PorpoiseArchiveBehind
-        expr: porpoise_archive_lag_seconds > 900
+        expr: (max by (namespace, cluster) (porpoise_archive_lag_seconds > porpoise_archive_lag_limit_seconds)) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 5m
         labels:
           severity: warning
@@ -120,6 +211,7 @@ groups:
           summary: Binary log archiving for MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} behind. Point-in-time recovery does not cover that period.
           description: Check the cluster's Recoverable condition for a problem with the backup store or the archiver pod.
           page: docs/archive.md#archive-lag
+          runbook_url: docs/runbooks.md#porpoisearchivebehind
       - alert: PorpoiseArchiveGap
         expr: porpoise_cluster_trouble{condition="Recoverable",reason="ArchiveGap"} == 1
         for: 5m
@@ -129,6 +221,7 @@ groups:
           summary: The binary log archive of MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} has a gap, so some points in time cannot be restored.
           description: Take a backup now. Point-in-time recovery is available again from that backup onwards.
           page: docs/archive.md#gaps-in-the-archive
+          runbook_url: docs/runbooks.md#porpoisearchivegap
       - alert: PorpoiseVolumeFullSoon
         expr: predict_linear(porpoise_volume_free_bytes[6h], 86400) < 0 and porpoise_volume_free_bytes / porpoise_volume_size_bytes < 0.4
         for: 30m
@@ -138,6 +231,7 @@ groups:
           summary: The data volume of member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} is predicted to fill up within a day.
           description: Increase spec.storage.size, or enable spec.storage.autoGrow.
           page: docs/storage.md#when-a-volume-fills-up
+          runbook_url: docs/runbooks.md#porpoisevolumefullsoon
       - alert: PorpoiseVolumeNearlyFull
         expr: porpoise_volume_free_bytes / porpoise_volume_size_bytes < 0.1
         for: 5m
@@ -147,6 +241,7 @@ groups:
           summary: The data volume of member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} has only {{ $value | humanizePercentage }} free space.
           description: Increase spec.storage.size now. MySQL stops when the volume is full.
           page: docs/storage.md#when-a-volume-fills-up
+          runbook_url: docs/runbooks.md#porpoisevolumenearlyfull
       - alert: PorpoiseCertificateEnds
         expr: min by (namespace, cluster, instance) (porpoise_certificate_expiration_timestamp_seconds or mysql_global_status_ssl_server_not_after) - time() < 7 * 86400
         for: 1h
@@ -156,8 +251,9 @@ groups:
           summary: The TLS certificate of member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} expires in {{ $value | humanizeDuration }}.
           description: The certificate should already have been renewed. Check the cluster's TLSValid condition for the cause.
           page: docs/certificates.md
+          runbook_url: docs/runbooks.md#porpoisecertificateends
       - alert: PorpoiseConnectionsNearlyUsedUp
-        expr: mysql_global_status_threads_connected / mysql_global_variables_max_connections > 0.8 or porpoise_connections_used_up == 1
+        expr: max by (namespace, cluster, instance) (mysql_global_status_threads_connected / mysql_global_variables_max_connections > 0.8 or porpoise_connections_used_up == 1)
         for: 5m
         labels:
           severity: warning
@@ -165,15 +261,17 @@ groups:
           summary: Member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} is at or near its connection limit.
           description: Find the account that holds the most connections, then increase max_connections or reduce the size of its connection pools.
           page: docs/configure.md#too-many-connections
+          runbook_url: docs/runbooks.md#porpoiseconnectionsnearlyusedup
       - alert: PorpoiseLocksHoldUp
-        expr: mysql_global_status_innodb_row_lock_current_waits > 0 or sum by (namespace, cluster, instance, role) (mysql_info_schema_processlist_threads{state=~"waiting_for_table_.*lock"}) > 0
+        expr: max by (namespace, cluster, instance) (max_over_time(porpoise_oldest_lock_wait_seconds[1m])) > 10
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: Statements on member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} are blocked waiting for locks.
+          summary: Statements on member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} have been waiting for locks for up to {{ $value | humanizeDuration }}.
           description: Query sys.innodb_lock_waits and sys.schema_table_lock_waits to find the blocking session.
           page: docs/troubleshooting.md#symptoms
+          runbook_url: docs/runbooks.md#porpoiselocksholdup
       - alert: PorpoiseManyFailovers
         expr: sum by (namespace, cluster) (increase(porpoise_elections_total{result="won"}[1h])) > 4
         for: 0m
@@ -183,8 +281,9 @@ groups:
           summary: The primary of MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} changed {{ $value | humanize }} times in the last hour.
           description: The cluster's events give the cause of each change. Check the members' nodes, network and memory.
           page: docs/failover.md
+          runbook_url: docs/runbooks.md#porpoisemanyfailovers
       - alert: PorpoiseWritesMissTheirGoal
-        expr: porpoise:writable:ratio_1h < 0.9925 and porpoise:writable:ratio_5m < 0.9925
+        expr: (porpoise:writable:ratio_1h < 0.9925 and porpoise:writable:ratio_5m < 0.9925) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 2m
         labels:
           severity: warning
@@ -192,6 +291,7 @@ groups:
           summary: MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} is missing its 99.95% write availability objective. At this rate, the monthly error budget lasts less than two days.
           description: Check the cluster's other alerts for the cause.
           page: docs/monitoring.md#availability-objective-slo
+          runbook_url: docs/runbooks.md#porpoisewritesmisstheirgoal
   - name: porpoise-installation
     rules:
       - alert: PorpoiseControllerSilent
@@ -203,6 +303,7 @@ groups:
           summary: The Porpoise controller is down or is not completing its periodic resync.
           description: 'Failover still works, but changes to clusters are not applied. Check the controller''s log: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher.'
           page: docs/monitoring.md#controller-and-admission-health-probes
+          runbook_url: docs/runbooks.md#porpoisecontrollersilent
       - alert: PorpoiseChangesWait
         expr: max(porpoise_queue_oldest_seconds) > 60
         for: 30s
@@ -212,6 +313,7 @@ groups:
           summary: A cluster change has been queued in the Porpoise controller for {{ $value | humanizeDuration }}.
           description: The API server, an admission webhook or an agent is responding slowly. The controller dashboard shows the slowest reconcilers.
           page: docs/monitoring.md#dashboards
+          runbook_url: docs/runbooks.md#porpoisechangeswait
       - alert: PorpoiseControllerDeaf
         expr: count(label_replace(porpoise_watch_silent_seconds > 120, "namespace", "$1", "watch", ".* in (.*)") unless on (namespace) porpoise_namespace_refused == 1) and on () time() - max(porpoise_last_sweep_timestamp_seconds) < 90
         for: 30s
@@ -221,6 +323,7 @@ groups:
           summary: 'The Porpoise controller detects changes only through its periodic resync, because its watches receive no data (stalled watches: {{ $value }}).'
           description: 'The API server responds to other requests. Either the watch permission is missing or a proxy blocks streaming responses. Check the controller''s log: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher.'
           page: docs/monitoring.md#controller-and-admission-health-probes
+          runbook_url: docs/runbooks.md#porpoisecontrollerdeaf
       - alert: PorpoiseNamespaceRefused
         expr: porpoise_namespace_refused == 1
         for: 5m
@@ -230,6 +333,7 @@ groups:
           summary: The Porpoise controller has no permissions in watched namespace {{ $labels.namespace }}.
           description: Restore the controller's RoleBinding in that namespace, or remove the namespace from the watched namespaces.
           page: docs/security.md#deleting-or-adding-a-watched-namespace
+          runbook_url: docs/runbooks.md#porpoisenamespacerefused
       - alert: PorpoiseControllerFails
         expr: sum by (concern) (increase(porpoise_concern_errors_total[5m])) > 3
         for: 10m
@@ -239,6 +343,7 @@ groups:
           summary: The {{ $labels.concern }} reconciler of the Porpoise controller keeps failing.
           description: 'Check the controller''s log for the error: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher. Problems that need manual action also appear in the cluster''s Stalled condition.'
           page: docs/monitoring.md#logs
+          runbook_url: docs/runbooks.md#porpoisecontrollerfails
       - alert: PorpoiseAdmissionFails
         expr: sum(increase(porpoise_admission_requests_total{result="failed"}[5m])) > 0 or absent(porpoise_webhook_served_certificate_expiration_timestamp_seconds) and on () last_over_time(porpoise_webhook_served_certificate_expiration_timestamp_seconds[1d])
         for: 2m
@@ -248,6 +353,7 @@ groups:
           summary: The Porpoise admission webhooks are failing, so changes to clusters are rejected.
           description: 'Running clusters are not affected. Check that the admission pods are running, and read their log: kubectl -n pepr-system logs deployment/pepr-porpoise.'
           page: docs/troubleshooting.md#kubectl-errors-and-warnings
+          runbook_url: docs/runbooks.md#porpoiseadmissionfails
       - alert: PorpoiseWebhookCertificateEnds
         expr: min(porpoise_webhook_served_certificate_expiration_timestamp_seconds) - time() < 20 * 86400
         for: 1h
@@ -257,3 +363,4 @@ groups:
           summary: The Porpoise webhook certificate expires in {{ $value | humanizeDuration }} and has not been renewed.
           description: If you supplied the certificate, renew it. Otherwise, check the controller's log for renewal errors.
           page: docs/monitoring.md#webhook-certificate
+          runbook_url: docs/runbooks.md#porpoisewebhookcertificateends

@@ -14,6 +14,7 @@ import {
   buildClusterRuleGroups,
   buildInstallationRuleGroups,
 } from "../../capabilities/monitoring/rules/groups";
+import { buildAlertmanagerExample } from "../../capabilities/monitoring/rules/alertmanager";
 import { CONTROLLER_PODS } from "../../api/kinds/names";
 
 const FOLDER = "examples/monitoring";
@@ -35,6 +36,7 @@ export function renderMonitoringExamples(): ReadonlyMap<string, string> {
       `${FOLDER}/rules.yaml`,
       yaml({ groups: [...buildClusterRuleGroups(), ...buildInstallationRuleGroups()] }),
     ],
+    [`${FOLDER}/alertmanager.yaml`, yaml(buildAlertmanagerExample())],
     [`${FOLDER}/installation.yaml`, yaml(...buildInstallationObjects())],
     ...Object.entries(DASHBOARDS).map(([name, dashboard]): [string, string] => [
       `${FOLDER}/dashboards/${name}.json`,
@@ -45,7 +47,9 @@ export function renderMonitoringExamples(): ReadonlyMap<string, string> {
 
 /** Builds the Prometheus Operator objects that do not belong to a single cluster. */
 function buildInstallationObjects(): object[] {
-  const metadata = { name: "porpoise", namespace: CONTROLLER_PODS.namespace };
+  // By default, kube-prometheus-stack selects only objects that carry the name of its Helm release.
+  const labels = { release: "kube-prometheus-stack" };
+  const metadata = { name: "porpoise", namespace: CONTROLLER_PODS.namespace, labels };
   const apps = { key: "app", operator: "In", values: [CONTROLLER_PODS.app, "pepr-porpoise"] };
   const { fleet, controller } = DASHBOARDS;
   const data = Object.fromEntries(

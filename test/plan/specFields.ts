@@ -307,7 +307,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
       },
       podMonitor: { enabled: n === 1, interval: `${n}0s`, labels: { release: `r${n}` } },
       dashboard: { enabled: n === 1, labels: { folder: `f${n}` } },
-      alerts: { enabled: n === 2, labels: { release: `r${n}` } },
+      alerts: { enabled: n === 2, labels: { release: `r${n}` }, runbookUrl: `https://example.com/${n}` },
       queriesFrom: [n === 1 ? { configMap: "queries" } : { secret: "queries", key: "a.yaml" }],
     },
   })),

@@ -5,6 +5,8 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { MetricsConfig } from "../../api/wire/metrics";
+import { withMemberConnection } from "./connection";
+import { queryOldestLockWaitSeconds } from "./lockWaits";
 import { runCustomQueries } from "./runQueries";
 import { ExporterLoginManager } from "./login";
 import { scrapeCluster, type ScrapeSources } from "./scrape";
@@ -43,6 +45,10 @@ function createScrapeSources({ exporter, queries }: MetricsConfig): ScrapeSource
     get,
     log,
     ...(loginManager && { keepLogin: () => loginManager.refresh() }),
+    ...(exporter && {
+      readOldestLockWait: (member, signal) =>
+        withMemberConnection(exporter, member, signal, queryOldestLockWaitSeconds),
+    }),
     ...(queries && {
       ask: (member, labels, signal) => runCustomQueries(queries, member, { labels, signal, log }),
     }),

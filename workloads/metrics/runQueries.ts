@@ -4,10 +4,10 @@
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import type { MonitoredMember, CustomQueriesConfig } from "../../api/wire/metrics";
 import { buildMetricFamily, mergeMetricFamilies, type MetricFamilies, type MetricLabels } from "./exposition";
-import { readMountedLogin } from "./login";
+import { withMemberConnection } from "./connection";
 import {
   convertRowsToMetrics,
   parseCustomQueries,
@@ -17,7 +17,6 @@ import {
 
 /** The limit protects the replica. A slower query should be precomputed into a table periodically. */
 const QUERY_TIMEOUT_MS = 2_000;
-const CONNECT_TIMEOUT_MS = 3_000;
 
 export interface CustomQueryContext {
   readonly labels: MetricLabels;
@@ -27,34 +26,17 @@ export interface CustomQueryContext {
 
 export async function runCustomQueries(
   config: CustomQueriesConfig,
-  { host, port = 0 }: MonitoredMember,
+  member: MonitoredMember,
   context: CustomQueryContext,
 ): Promise<MetricFamilies> {
   const queries = await readQueries(config.folders, context);
   if (queries.length === 0) return new Map();
-  const { username: user, password } = await readMountedLogin(config.account);
-  const ssl = { ca: await readFile(config.authority, "utf8") };
-  const connection = await createConnection({
-    host,
-    port,
-    user,
-    password,
-    ssl,
-    connectTimeout: CONNECT_TIMEOUT_MS,
-  });
-  // A connection error also rejects the pending query, which reports it.
-  connection.on("error", () => undefined);
-  const end = (): void => connection.destroy();
-  context.signal.addEventListener("abort", end);
-  try {
+  return withMemberConnection(config, member, context.signal, async (connection) => {
     await connection.query(`SET SESSION max_execution_time=${QUERY_TIMEOUT_MS}, lock_wait_timeout=1`);
     const found: MetricFamilies[] = [];
     for (const query of queries) found.push(await runQuery(connection, query, context));
     return mergeMetricFamilies(found);
-  } finally {
-    context.signal.removeEventListener("abort", end);
-    end();
-  }
+  });
 }
 
 /** Returns the query's metrics and a success gauge, which distinguishes a failure from an empty result. */

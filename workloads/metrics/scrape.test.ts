@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { expect, test } from "vitest";
 import type { MetricsConfig } from "../../api/wire/metrics";
 import { buildExporterOptionFile } from "./login";
@@ -94,4 +95,37 @@ test.each([
 test("escapes a dollar sign in the password, which the exporter would expand", () => {
   const text = buildExporterOptionFile({ username: "u", password: "a$b" }, "/ca.crt");
   expect(text).toBe('[client]\nuser=u\npassword="a${PORPOISE_DOLLAR}b"\nssl-ca=/ca.crt\n');
+});
+
+test("a member that stays silent until the deadline costs only its own metrics", async () => {
+  const sources = createFakeSources();
+  const deadline = new AbortController();
+  const get: ScrapeSources["get"] = async (url, signal) => {
+    if (url.includes("shop-2") && !signal.aborted) await once(signal, "abort");
+    signal.throwIfAborted();
+    // The cluster-wide request is the last one that the healthy members need.
+    if (url.includes("tables")) deadline.abort();
+    return sources.get(url, signal);
+  };
+  const members = [member("shop-2", 3306), ...config.members];
+  const signal = AbortSignal.any([deadline.signal, AbortSignal.timeout(4_000)]);
+  const text = await scrapeCluster({ ...config, members }, { ...sources, get }, signal);
+  expect(
+    [...text.matchAll(/^mysql_up.*"(shop-\d)".* (\d)$/gm)].map(([, name, up]) => `${name} ${up}`),
+  ).toEqual(["shop-2 0", "shop-0 1", "shop-1 1"]);
+  expect(text).toContain("mysql_tables{");
+});
+
+test.each([
+  ["mysql_global_status_innodb_row_lock_current_waits 2", "42"],
+  ['mysql_info_schema_processlist_threads{command="query",state="waiting_for_table_metadata_lock"} 1', "42"],
+  ["mysql_global_status_innodb_row_lock_current_waits 0", "0"],
+  ["mysql_up 0", undefined],
+])("given %s, reports the oldest lock wait as %s", async (sample, seconds) => {
+  const found = await lines({
+    ...createFakeSources(),
+    get: async () => `${sample}\n`,
+    readOldestLockWait: async () => 42,
+  });
+  expect(found.find((line) => line.startsWith("porpoise_oldest_lock_wait"))?.split(" ")[1]).toBe(seconds);
 });

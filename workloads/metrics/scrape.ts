@@ -2,6 +2,7 @@
  * Collects each member's metrics from its agent and from mysqld_exporter, and labels them with the member. An
  * unresponsive member loses only its own metrics.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { ExporterConfig, MetricsConfig, MonitoredMember } from "../../api/wire/metrics";
 import { addMetricAliases } from "./aliases";
 import {
@@ -12,6 +13,10 @@ import {
   type MetricFamilies,
   type MetricLabels,
 } from "./exposition";
+import { buildLockWaitMetric, countLockWaits } from "./lockWaits";
+
+/** Members that respond within this time are chosen in order, so cluster-wide metrics keep one source. */
+const SOURCE_PREFERENCE_MS = 1_000;
 
 export interface ScrapeSources {
   /** Returns the response body. @throws Error on a timeout or an unsuccessful status. */
@@ -20,6 +25,8 @@ export interface ScrapeSources {
   keepLogin?(): Promise<void>;
   /** Runs the custom queries on a member. */
   ask?(member: MonitoredMember, labels: MetricLabels, signal: AbortSignal): Promise<MetricFamilies>;
+  /** Returns the age of the member's oldest lock wait, in seconds. */
+  readOldestLockWait?(member: MonitoredMember, signal: AbortSignal): Promise<number>;
   log(message: string): void;
 }
 
@@ -43,13 +50,38 @@ export async function scrapeCluster(
       .catch((error: unknown) =>
         sources.log(`failed to refresh the exporter's credentials: ${String(error)}`),
       );
-  const agents = await Promise.all(members.map((member) => scrapeAgent(config, { member, sources, signal })));
-  const once = exporter || config.queries ? selectClusterMetricsSource(agents) : undefined;
+  const context = { sources, signal };
+  const scrapes = members.map((member) => ({
+    member,
+    agent: scrapeAgent(config, { member, sources, signal }),
+  }));
+  const agents = scrapes.map(({ agent }) => agent);
+  // No request waits for another member's response, which could use up the whole time limit.
   const parts = await Promise.all([
-    ...agents.map((agent) => scrapeServer(exporter, agent, { sources, signal })),
-    ...(once ? [scrapeClusterWide(config, once, { sources, signal })] : []),
+    ...agents.map(async (agent) => (await agent).families),
+    ...scrapes.map((scrape) => scrapeServer(exporter, scrape, context)),
+    findClusterMetricsSource(members, agents).then((source) =>
+      source ? scrapeClusterWide(config, source, context) : new Map(),
+    ),
   ]);
-  return formatMetricFamilies(mergeMetricFamilies([...agents.map(({ families }) => families), ...parts]));
+  return formatMetricFamilies(mergeMetricFamilies(parts));
+}
+
+/** Returns a suitable member without waiting for silent ones, or undefined if there is none. */
+async function findClusterMetricsSource(
+  members: readonly MonitoredMember[],
+  agents: readonly Promise<AgentScrape>[],
+): Promise<AgentScrape | undefined> {
+  const none = Promise.all(agents).then(() => undefined);
+  await Promise.race([none, sleep(SOURCE_PREFERENCE_MS)]);
+  return new Promise((resolve, reject) => {
+    for (const agent of agents)
+      agent.then((one) => {
+        const roles = members.map((member) => (member === one.member ? one : { member, role: "unknown" }));
+        if (selectClusterMetricsSource(roles)) resolve(one);
+      }, reject);
+    none.then(resolve, reject);
+  });
 }
 
 interface ScrapeContext {
@@ -87,18 +119,39 @@ const MYSQL_UP_HELP = "Whether the MySQL server is up.";
 /** Returns mysqld_exporter's metrics for one member. */
 async function scrapeServer(
   exporter: ExporterConfig | undefined,
-  { member, labels }: AgentScrape,
+  { member, agent }: { readonly member: MonitoredMember; readonly agent: Promise<AgentScrape> },
   { sources, signal }: ScrapeContext,
 ): Promise<MetricFamilies> {
   const { host, port } = member;
   if (!exporter || port === undefined) return new Map();
   try {
     const url = buildProbeUrl(exporter.url, { host, port }, exporter.collectors?.each);
-    return addMetricAliases(parseMetricFamilies(await sources.get(url, signal), labels));
+    const text = await sources.get(url, signal);
+    const lockWaitSeconds = await measureLockWait(text, member, { sources, signal });
+    const { labels } = await agent;
+    return mergeMetricFamilies([
+      addMetricAliases(parseMetricFamilies(text, labels)),
+      buildLockWaitMetric(lockWaitSeconds, labels),
+    ]);
   } catch (error) {
+    const { labels } = await agent;
     sources.log(`failed to scrape ${member.instance}: ${String(error)}`);
     return new Map([["mysql_up", buildMetricFamily(MYSQL_UP_HELP, "gauge", [["mysql_up", labels, 0]])]]);
   }
+}
+
+/** Connects to MySQL only if the exporter's response shows a waiting session. */
+async function measureLockWait(
+  exporterText: string,
+  member: MonitoredMember,
+  { sources, signal }: ScrapeContext,
+): Promise<number | undefined> {
+  const waiting = countLockWaits(exporterText);
+  if (waiting === undefined || waiting === 0) return waiting;
+  return sources.readOldestLockWait?.(member, signal).catch((error: unknown) => {
+    sources.log(`failed to read the lock waits of ${member.instance}: ${String(error)}`);
+    return undefined;
+  });
 }
 
 function buildProbeUrl(

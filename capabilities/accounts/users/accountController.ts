@@ -109,6 +109,10 @@ export class AccountController {
     this.queue = new WorkQueue({ run: (key) => this.reconcileThrottled(key), failed }, QUEUE_OPTIONS);
   }
 
+  listFailed(cluster: string): readonly AccountResource[] {
+    return this.resources.listForCluster(cluster).filter(({ status }) => status?.phase === "Failed");
+  }
+
   /** The watched kinds, trimmed to the fields that are needed. */
   readonly kinds: readonly KubeListQuery[] = [MYSQLUSER_KIND, MYSQLDATABASE_KIND].map((kind) => ({
     apiVersion: API_VERSION,

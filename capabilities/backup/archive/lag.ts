@@ -23,6 +23,10 @@ export function getArchivedUntilMs(
   return current === undefined ? undefined : Date.parse(current);
 }
 
+/** Returns the highest lag that is normal for the configured upload interval. */
+export const computeArchiveLagLimitMs = ({ intervalMs }: ObservedArchiver): number =>
+  Math.max(MAX_LAG_INTERVALS * intervalMs, MAX_LAG_MS);
+
 /** A stopped cluster has nothing to archive, so its lag is zero. */
 export function computeArchiveLagMs(
   archive: ObservedArchiver,
@@ -42,7 +46,7 @@ export function isArchiveBehind(
   now: Date,
 ): boolean {
   const sinceMs = Math.max(getArchivedUntilMs(archive, before) ?? 0, archive.sinceMs);
-  const usualMs = Math.max(MAX_LAG_INTERVALS * archive.intervalMs, MAX_LAG_MS);
+  const usualMs = computeArchiveLagLimitMs(archive);
   const isUnstored = archive.state?.problem !== undefined;
   const limitMs =
     archive.trouble !== undefined

@@ -4,10 +4,11 @@
  */
 import type { ClusterStatus } from "../../core/run/status/facts";
 import type { ObservedArchiver } from "../../core/run/observedBackups";
-import { getArchivedUntilMs } from "./lag";
+import { computeArchiveLagLimitMs, getArchivedUntilMs } from "./lag";
 import { getStateIfRecoveryWindowKnown } from "./state";
 
 interface ArchiveProgress {
+  readonly lagLimitMs: number;
   readonly fromMs?: number;
   readonly toMs?: number;
   /**
@@ -23,6 +24,7 @@ export interface ArchiveMetrics {
   /** "namespace/name" */
   readonly cluster: string;
   readonly lagSeconds?: number;
+  readonly lagLimitSeconds: number;
   /** The recovery window in Unix time. Absent if nothing can be restored yet. */
   readonly fromSeconds?: number;
   readonly toSeconds?: number;
@@ -34,15 +36,19 @@ export class ArchiveProgressCache {
   /** `before` is the backup section of the cluster's stored status. */
   update(cluster: string, archive: ObservedArchiver | undefined, before: ClusterStatus["backup"]): void {
     if (!archive) return void this.entries.delete(cluster);
-    const needs = archive.state?.needs ?? this.entries.get(cluster)?.needs;
+    const previous: Partial<ArchiveProgress> = this.entries.get(cluster) ?? {};
+    const needs = archive.state?.needs ?? previous.needs;
     const { from, to } = getStateIfRecoveryWindowKnown(archive.state) ?? {
       from: before?.restorableFrom,
       to: before?.restorableTo,
     };
+    // Before the first backup, a failing archiver reports no position, and the status stores none.
+    const reachedMs = getArchivedUntilMs(archive, before) ?? previous.reachedMs ?? archive.sinceMs;
     this.entries.set(cluster, {
+      lagLimitMs: computeArchiveLagLimitMs(archive),
       ...(from !== undefined && { fromMs: Date.parse(from) }),
       ...(to !== undefined && { toMs: Date.parse(to) }),
-      ...(!archive.rests && { reachedMs: getArchivedUntilMs(archive, before) ?? archive.sinceMs }),
+      ...(!archive.rests && { reachedMs }),
       ...(needs && { needs }),
     });
   }
@@ -56,8 +62,9 @@ export class ArchiveProgressCache {
   }
 
   collectMetrics(now: Date): readonly ArchiveMetrics[] {
-    return [...this.entries].map(([cluster, { fromMs, toMs, reachedMs: reached }]) => ({
+    return [...this.entries].map(([cluster, { fromMs, toMs, reachedMs: reached, lagLimitMs }]) => ({
       cluster,
+      lagLimitSeconds: lagLimitMs / 1_000,
       ...(reached !== undefined && { lagSeconds: Math.max(0, now.getTime() - reached) / 1_000 }),
       ...(fromMs !== undefined && { fromSeconds: fromMs / 1_000 }),
       ...(toMs !== undefined && { toSeconds: toMs / 1_000 }),

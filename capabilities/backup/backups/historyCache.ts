@@ -6,7 +6,9 @@
  * earlier ID do not contain its current data.
  */
 import { coversAllDatabases, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getRecordClusterKey, type NamespacePredicate } from "../../core/records/openRecords";
+import { createAllowedNamespaceCheck } from "../../core/records/store";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 import type {
   FinishedBackup,
@@ -120,6 +122,13 @@ export class BackupHistoryCache {
       ...(former && { former }),
       ...(expected.length > 0 && { expectedSinceMs: Math.max(...expected) }),
     };
+  }
+
+  /** Applies the cluster's own stores and allowed namespaces. Returns undefined before the first sweep. */
+  summariseCluster(cluster: MySQLCluster): BackupHistorySummary | undefined {
+    const key = `${cluster.metadata.namespace}/${cluster.metadata.name}`;
+    const stores = cluster.spec.backup?.stores?.map(({ name }) => name);
+    return this.isWhole ? this.summarise(key, createAllowedNamespaceCheck(key, cluster), stores) : undefined;
   }
 
   /**

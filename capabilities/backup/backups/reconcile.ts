@@ -6,7 +6,6 @@ import { formatAdmissionDenial } from "../../../api/kinds/problem";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { isStopRequested } from "../../core/cluster/cluster";
 import {
-  createAllowedNamespaceCheck,
   getRecordStoreFromContext,
   readOpenRecords,
   emitRecordEvent,
@@ -30,13 +29,10 @@ export async function reconcileBackups(
   const store = getRecordStoreFromContext(context, known.open);
   const active = store && (await processQueue({ context, store, known }));
   known.book.setClusterId(key, clusterId);
-  const stores = cluster.spec.backup?.stores?.map((one) => one.name);
-  const summary = known.book.isWhole
-    ? { summary: known.book.summarise(key, createAllowedNamespaceCheck(key, cluster), stores) }
-    : {};
+  const summary = known.book.summariseCluster(cluster);
   const noSnapshots = known.book.getSnapshotLimitation(key) ?? cluster.status?.backup?.noSnapshots;
   const facts = { ...(final && { final }), ...(noSnapshots && { noSnapshots }) };
-  return { backups: { ...summary, ...(active !== undefined && { active }), ...facts } };
+  return { backups: { ...(summary && { summary }), ...(active !== undefined && { active }), ...facts } };
 }
 
 interface QueueContext {

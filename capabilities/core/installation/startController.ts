@@ -54,6 +54,9 @@ export function startController(
   const metrics = createControllerMetrics({
     backups: () => runtimes.flatMap(({ gauges }) => gauges?.backups?.() ?? []),
     archives: () => runtimes.flatMap(({ gauges }) => gauges?.archives?.() ?? []),
+    backupHistory: (cluster) =>
+      runtimes.flatMap(({ gauges }) => gauges?.backupHistory?.(cluster) ?? []).at(0),
+    failedAccounts: (key) => runtimes.flatMap(({ gauges }) => gauges?.failedAccounts?.(key) ?? []),
     known: () => dependencies.clusters.listCached(),
     depth: () => controller.depth,
     oldestMs: () => controller.oldestMs,

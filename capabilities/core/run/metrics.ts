@@ -1,26 +1,25 @@
 /** The controller's metrics (docs/monitoring.md), which the health server exposes. */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { isConditionAbnormal, type StatusCondition } from "../../../api/kinds/conditions";
-import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { KubeRequestSample } from "../../../lib/kube/metered";
 import type { WatchHealthStatus } from "../../../lib/kube/watchHealth";
 import type { NamespaceAccessState } from "../../../lib/kube/namespaceAccess";
+import { registerClusterMetrics, type ClusterMetricSources } from "./clusterMetrics";
 import type { ReconcileMetricsRecorder } from "./runReconcilers";
 
 /** These functions are called on each scrape. */
-export interface ControllerMetricSources {
+export interface ControllerMetricSources extends ClusterMetricSources {
   readonly depth: () => number;
   readonly oldestMs: () => number;
   readonly watches: () => readonly WatchHealthStatus[];
   /** The watched namespaces. Empty if all namespaces are watched. */
   readonly namespaces: () => readonly NamespaceAccessState[];
-  /** The cached clusters, whose conditions are exported. */
-  readonly known?: () => readonly Pick<MySQLCluster, "metadata" | "status">[];
   /** `cluster` is "namespace/name". */
   readonly backups?: () => readonly { readonly cluster: string; readonly endedSeconds: number }[];
   readonly archives?: () => readonly {
     readonly cluster: string;
     readonly lagSeconds?: number;
+    readonly lagLimitSeconds?: number;
     readonly fromSeconds?: number;
     readonly toSeconds?: number;
   }[];
@@ -56,6 +55,7 @@ export function createControllerMetrics(sources: ControllerMetricSources): Contr
   registerQueueAndWatchMetrics(registers, sources);
   registerBackupMetrics(registers, sources);
   registerArchiveMetrics(registers, sources);
+  registerClusterMetrics(registers, sources);
   registerConditionMetrics(registers, sources);
   return {
     registry,
@@ -99,10 +99,25 @@ function createTimestampGauge(registers: Registry[], { name, former, help }: Ren
     new Gauge({ name, help, registers }),
     new Gauge({ name: former, help: `Former name of ${name}`, registers }),
   ];
+  // Without this, the gauges would report 1970 until they are first set.
+  for (const gauge of gauges) gauge.remove();
   return { set: (seconds) => gauges.forEach((gauge) => gauge.set(seconds)) };
 }
 
-function registerBackupMetrics(registers: Registry[], { backups = () => [] }: ControllerMetricSources): void {
+/** Backups and cached progress outlive their cluster, but its series must not. */
+function omitDeletedClusters<T extends { readonly cluster: string }>(
+  entries: readonly T[],
+  known: ControllerMetricSources["known"],
+): readonly T[] {
+  if (!known) return entries;
+  const keys = new Set(known().map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+  return entries.filter(({ cluster }) => keys.has(cluster));
+}
+
+function registerBackupMetrics(
+  registers: Registry[],
+  { backups = () => [], known, backupHistory }: ControllerMetricSources,
+): void {
   new Gauge({
     name: "porpoise_last_good_backup_timestamp_seconds",
     help: "Unix time at which the cluster's last successful backup completed, or 0 if a schedule expects one and none exists",
@@ -110,9 +125,15 @@ function registerBackupMetrics(registers: Registry[], { backups = () => [] }: Co
     registers,
     collect() {
       this.reset();
-      for (const { cluster: key, endedSeconds } of backups()) {
+      for (const { cluster: key, endedSeconds } of omitDeletedClusters(backups(), known)) {
         const [namespace = "", cluster = ""] = key.split("/");
         this.set({ namespace, cluster }, endedSeconds);
+      }
+      // The cluster's own history also counts backups from the other namespaces that it allows.
+      for (const cluster of known?.() ?? []) {
+        const { namespace, name } = cluster.metadata;
+        const good = backupHistory?.(cluster)?.good;
+        if (good) this.set({ namespace, cluster: name }, Math.floor(good.endedMs / 1_000));
       }
     },
   });
@@ -120,7 +141,7 @@ function registerBackupMetrics(registers: Registry[], { backups = () => [] }: Co
 
 function registerArchiveMetrics(
   registers: Registry[],
-  { archives = () => [] }: ControllerMetricSources,
+  { archives = () => [], known }: ControllerMetricSources,
 ): void {
   const gauge = (
     name: string,
@@ -134,7 +155,7 @@ function registerArchiveMetrics(
       labelNames: ["namespace", "cluster"],
       collect() {
         this.reset();
-        for (const one of archives()) {
+        for (const one of omitDeletedClusters(archives(), known)) {
           const [namespace = "", cluster = ""] = one.cluster.split("/");
           const value = valueOf(one);
           if (value !== undefined) this.set({ namespace, cluster }, value);
@@ -142,6 +163,11 @@ function registerArchiveMetrics(
       },
     });
   gauge("porpoise_archive_lag_seconds", "Lag of the cluster's binary log archive", (one) => one.lagSeconds);
+  gauge(
+    "porpoise_archive_lag_limit_seconds",
+    "Highest normal archive lag for the configured upload interval",
+    (one) => one.lagLimitSeconds,
+  );
   gauge(
     "porpoise_restorable_from_timestamp_seconds",
     "Unix time of the start of the point-in-time recovery window",

@@ -121,8 +121,9 @@ export const CLUSTER_DASHBOARD: DashboardDefinition = {
           about: "Always 0 with other topologies.",
           kind: "lines",
           queries: {
-            waiting: `max(porpoise_commits_certifying{$of})`,
-            "conflicts per second": `max(rate(porpoise_conflicts_total{$of}[5m]))`,
+            // A primary without Group Replication certifies nothing.
+            waiting: `max(porpoise_commits_certifying{$of}) or 0 * max(porpoise_writers{$of})`,
+            "conflicts per second": `max(rate(porpoise_conflicts_total{$of}[5m])) or 0 * max(porpoise_writers{$of})`,
           },
         },
       ],

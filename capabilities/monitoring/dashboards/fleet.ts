@@ -31,11 +31,11 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
           },
         },
         {
-          title: "Commits per second",
+          title: "Write statements per second",
           kind: "figure",
           unit: "ops",
           queries: {
-            commits: `sum(rate(mysql_global_status_commands_total{$of,command="commit",role="primary"}[5m]))`,
+            statements: `sum(rate(mysql_global_status_commands_total{$of,command=~"(insert|replace)(_select)?|(update|delete)(_multi)?|load",role="primary"}[5m]))`,
           },
         },
         {

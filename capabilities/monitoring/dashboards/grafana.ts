@@ -90,7 +90,12 @@ function buildPanel(panel: DashboardPanel, { of, id, gridPos }: PanelContext): o
     ...(about !== undefined && { description: about }),
     fieldConfig: { defaults: { unit, ...(kind === "lines" && { min: 0 }) }, overrides: [] },
     ...(kind === "figure" && {
-      options: { reduceOptions: { calcs: ["lastNotNull"] }, textMode: isNamed ? "name" : "auto" },
+      // Grafana's default thresholds would colour every value green below 80 and red above.
+      options: {
+        colorMode: "none",
+        reduceOptions: { calcs: ["lastNotNull"] },
+        textMode: isNamed ? "name" : "auto",
+      },
     }),
     targets: Object.entries(queries).map(([legend, query], at) => ({
       refId: String.fromCharCode(65 + at),

@@ -14,8 +14,8 @@ export interface AlertDefinition {
   readonly remedy: string;
   /** The manual page, optionally with an anchor. */
   readonly page: string;
-  /** Limits the alert to per-cluster rules. Shared rules cannot attribute a missing series to a cluster. */
-  readonly isOfOne?: true;
+  /** Replaces `expr` in a cluster's own rules, which exist only while that cluster should be running. */
+  readonly singleClusterExpr?: string;
 }
 
 export interface RecordingRule {

@@ -1,7 +1,21 @@
 /** Per-cluster alerts, based on metrics from the exporter pod and the controller. */
 import type { AlertDefinition, RecordingRule } from "./alert";
+import {
+  BY_CLUSTER,
+  CLUSTERS_WITH_PAST_PRIMARY,
+  MONITORED_CLUSTERS,
+  ON_CLUSTER,
+  buildHasPrimaryExpr,
+  whileActive,
+} from "./availability";
 
-const by = "by (namespace, cluster)";
+const BY_MEMBER = "by (namespace, cluster, instance)";
+const HAS_PRIMARY = buildHasPrimaryExpr("porpoise_primary{$of}");
+const LAST_BACKUP = `max ${BY_CLUSTER} (porpoise_last_good_backup_timestamp_seconds{$of})`;
+const BACKUP_EXPECTED_SINCE = `max ${BY_CLUSTER} (porpoise_backup_expected_since_timestamp_seconds{$of})`;
+
+/** Causes go into the text, because a label that changes during an incident would restart the alert. */
+const REPORTED_CAUSES = `{{ range printf "max by (condition, reason) (porpoise_cluster_trouble{namespace='%s',cluster='%s',condition=~'Available|Stalled|StorageHealthy'})" $labels.namespace $labels.cluster | query | sortByLabel "condition" }} {{ .Labels.condition }}: {{ .Labels.reason }}.{{ end }}`;
 const CLUSTER = "{{ $labels.namespace }}/{{ $labels.cluster }}";
 const MEMBER = "{{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }}";
 
@@ -12,15 +26,16 @@ const MEMBER = "{{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.clu
  */
 const WRITABLE: RecordingRule = {
   record: "porpoise:writable",
-  expr: `clamp_max(sum ${by} (max_over_time(porpoise_primary{$of}[1m])), 1)`,
+  expr: whileActive(buildHasPrimaryExpr("max_over_time(porpoise_primary{$of}[1m])")),
 };
 
 /** Write availability over a window: the lower of what Prometheus observed and what the agents measured. */
 function buildAvailabilityRule(window: string): RecordingRule {
-  const counted = `1 - sum ${by} (increase(porpoise_outage_seconds_total{$of}[${window}])) / ${parseWindowSeconds(window)}`;
+  const counted = `1 - sum ${BY_CLUSTER} (increase(porpoise_outage_seconds_total{$of}[${window}])) / ${parseWindowSeconds(window)}`;
+  const observed = `avg_over_time(porpoise:writable{$of}[${window}])`;
   return {
     record: `porpoise:writable:ratio_${window}`,
-    expr: `(avg_over_time(porpoise:writable{$of}[${window}]) < (${counted})) or (${counted})`,
+    expr: `(${observed} < (${counted})) or (${counted}) or ${observed}`,
   };
 }
 
@@ -42,9 +57,9 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseNoMetrics",
     severity: "warning",
-    expr: `absent(porpoise_agent_up{$of})`,
+    expr: whileActive(`${MONITORED_CLUSTERS} unless ${ON_CLUSTER} porpoise_agent_up{$of}`),
+    singleClusterExpr: whileActive(`absent(porpoise_agent_up{$of})`),
     for: "10m",
-    isOfOne: true,
     summary: `Metrics for MySQL cluster ${CLUSTER} are missing, so alerts that depend on them cannot fire.`,
     remedy:
       "Check status.pending of the MySQLCluster, and check that Prometheus discovers the cluster's exporter pod.",
@@ -53,9 +68,11 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseNobodyWrites",
     severity: "critical",
-    expr: `sum ${by} (porpoise_primary{$of}) == 0`,
+    expr: whileActive(`(${HAS_PRIMARY}) == 0`),
+    // Also fires if the series of both the exporter and the controller have disappeared.
+    singleClusterExpr: whileActive(`(${HAS_PRIMARY} or 0 * ${CLUSTERS_WITH_PAST_PRIMARY}) == 0`),
     for: "1m",
-    summary: `MySQL cluster ${CLUSTER} has no primary and is not accepting writes.`,
+    summary: `MySQL cluster ${CLUSTER} has no reachable primary.${REPORTED_CAUSES}`,
     remedy: "Run kubectl porpoise status to see which members are down, and bring a majority back online.",
     page: "failover.md#failure-scenarios",
   },
@@ -64,7 +81,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     severity: "critical",
     // If the replicas receive nothing at all, the primary steps down after ten seconds and
     // PorpoiseNobodyWrites fires instead.
-    expr: `max ${by} (porpoise_commits_waiting{$of}) > 0 and sum ${by} (rate(porpoise_acknowledgement_waits_total{$of}[2m])) == 0`,
+    expr: `max ${BY_CLUSTER} (porpoise_commits_waiting{$of}) > 0 and sum ${BY_CLUSTER} (rate(porpoise_acknowledgement_waits_total{$of}[2m])) == 0`,
     for: "1m",
     summary: `All commits in MySQL cluster ${CLUSTER} are blocked by a transaction that the replicas have not yet received.`,
     remedy:
@@ -74,7 +91,9 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseNoSpareVoter",
     severity: "warning",
-    expr: `max ${by} (porpoise_voters_alive{$of}) <= max ${by} (porpoise_voters_needed{$of}) and max ${by} (porpoise_voters_alive{$of}) < max ${by} (porpoise_voters{$of})`,
+    expr: whileActive(
+      `max ${BY_CLUSTER} (porpoise_voters_alive{$of}) <= max ${BY_CLUSTER} (porpoise_voters_needed{$of}) and max ${BY_CLUSTER} (porpoise_voters_alive{$of}) < max ${BY_CLUSTER} (porpoise_voters{$of})`,
+    ),
     for: "5m",
     summary: `MySQL cluster ${CLUSTER} will stop accepting writes if it loses another member (reachable voting members: {{ $value }}).`,
     remedy:
@@ -84,11 +103,33 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseMemberDown",
     severity: "warning",
-    expr: `max by (namespace, cluster, instance) (mysql_up{$of}) == 0`,
+    expr: whileActive(
+      `max ${BY_MEMBER} (mysql_up{$of} == 0 or porpoise_agent_up{$of} == 0 or (porpoise_mysqld_up{$of} == 0 unless on (namespace, cluster, instance) porpoise_role{$of,role="witness"}))`,
+    ),
     for: "5m",
-    summary: `MySQL is not responding on member ${MEMBER}.`,
+    summary: `Member ${MEMBER} is not responding.`,
     remedy: "Run kubectl porpoise status to see the member's state and the cause.",
     page: "troubleshooting.md#symptoms",
+  },
+  {
+    name: "PorpoiseMemberRestarting",
+    severity: "warning",
+    expr: whileActive(
+      `max ${BY_MEMBER} (resets(porpoise_agent_up{$of}[30m]) > 3 or resets(porpoise_mysqld_up{$of}[30m]) > 3)`,
+    ),
+    for: "0m",
+    summary: `Member ${MEMBER} has gone down {{ $value }} times in 30 minutes.`,
+    remedy: "Check whether the member's pod was OOMKilled, and read the log of its previous container.",
+    page: "troubleshooting.md#symptoms",
+  },
+  {
+    name: "PorpoiseClusterStalled",
+    severity: "warning",
+    expr: `max by (namespace, cluster, reason) (porpoise_cluster_trouble{$of,condition="Stalled"})`,
+    for: "5m",
+    summary: `MySQL cluster ${CLUSTER} needs manual intervention: {{ $labels.reason }}.`,
+    remedy: "The cluster's Stalled condition gives the cause and the remedy.",
+    page: "troubleshooting.md#conditions",
   },
   {
     name: "PorpoiseReplicaBehind",
@@ -103,16 +144,46 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseReplicationStopped",
     severity: "warning",
-    expr: `min by (namespace, cluster, instance) (mysql_slave_status_replica_sql_running{$of,role=~"replica|learner"}) == 0`,
-    for: "5m",
+    expr: `min ${BY_MEMBER} (avg_over_time(mysql_slave_status_replica_sql_running{$of,role=~"replica|learner"}[3m])) < 0.5`,
+    // The average bridges retries and missed scrapes. This delay exceeds its window, so one sample cannot fire.
+    for: "4m",
     summary: `The replication SQL thread has stopped on replica ${MEMBER}.`,
     remedy: "Run kubectl porpoise status to see the replication error.",
     page: "troubleshooting.md#symptoms",
   },
   {
+    name: "PorpoiseReplicaClusterStalled",
+    severity: "warning",
+    expr: whileActive(`max ${BY_CLUSTER} (porpoise_site_stalled{$of}) == 1`),
+    for: "5m",
+    summary: `Replica cluster ${CLUSTER} is not replicating from its source.`,
+    remedy: "Check status.replicaOf.message of the MySQLCluster for the cause.",
+    page: "disaster-recovery.md",
+  },
+  {
+    name: "PorpoiseReplicaClusterBehind",
+    severity: "warning",
+    expr: whileActive(
+      `max ${BY_CLUSTER} (porpoise_site_lag_seconds{$of}) - max ${BY_CLUSTER} (porpoise_site_delay_seconds{$of}) > 300`,
+    ),
+    for: "5m",
+    summary: `Replica cluster ${CLUSTER} lags {{ $value | humanizeDuration }} more than its configured delay.`,
+    remedy: "Check the connection to the source, and look for long transactions.",
+    page: "disaster-recovery.md",
+  },
+  {
+    name: "PorpoiseTransactionsDiscarded",
+    severity: "warning",
+    expr: `max ${BY_CLUSTER} (porpoise_site_discarded{$of}) == 1 and min ${BY_CLUSTER} (min_over_time(porpoise_site_discarded{$of}[1d])) == 0`,
+    for: "0m",
+    summary: `MySQL cluster ${CLUSTER} discarded transactions when it rejoined after a forced promotion.`,
+    remedy: "Review the file named in status.replicaOf.givenUp, and reapply the changes that you need.",
+    page: "disaster-recovery.md#rejoining-a-recovered-site",
+  },
+  {
     name: "PorpoiseDiverged",
     severity: "warning",
-    expr: `max by (namespace, cluster, instance) (porpoise_diverged{$of}) == 1`,
+    expr: `max ${BY_MEMBER} (porpoise_diverged{$of}) == 1`,
     for: "1m",
     summary: `Replica ${MEMBER} has errant transactions that did not come from a primary.`,
     remedy:
@@ -138,9 +209,27 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     page: "failover.md#agents-that-lack-a-data-safety-fix",
   },
   {
+    name: "PorpoiseAccountFailed",
+    severity: "warning",
+    expr: `max by (namespace, cluster, kind) (porpoise_accounts_failed{$of}) > 0`,
+    for: "10m",
+    summary: `MySQL cluster ${CLUSTER} has {{ $labels.kind }} objects in phase Failed (count: {{ $value }}).`,
+    remedy: "Run kubectl get mysqlusers,mysqldatabases, and read the conditions of the failed objects.",
+    page: "accounts.md",
+  },
+  {
+    name: "PorpoiseBackupFailed",
+    severity: "warning",
+    expr: whileActive(`max ${BY_CLUSTER} (porpoise_backup_failed{$of}) == 1`),
+    for: "5m",
+    summary: `The most recent backup of MySQL cluster ${CLUSTER} to one of its stores failed.`,
+    remedy: "Check the status of the failed MySQLBackup for the cause.",
+    page: "backup.md#monitoring-backup-age",
+  },
+  {
     name: "PorpoiseBackupOverdue",
     severity: "warning",
-    expr: `time() - (porpoise_last_good_backup_timestamp_seconds{$of} > 0) > 2 * 86400`,
+    expr: whileActive(`time() - ((${LAST_BACKUP} > 0) < ${BACKUP_EXPECTED_SINCE})`),
     for: "10m",
     summary: `The last successful backup of MySQL cluster ${CLUSTER} is {{ $value | humanizeDuration }} old.`,
     remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
@@ -149,8 +238,8 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseNeverBackedUp",
     severity: "warning",
-    expr: `porpoise_last_good_backup_timestamp_seconds{$of} == 0`,
-    for: "26h",
+    expr: whileActive(`${LAST_BACKUP} == 0 and ${BACKUP_EXPECTED_SINCE}`),
+    for: "10m",
     summary: `MySQL cluster ${CLUSTER} has a backup schedule, but no backup has succeeded.`,
     remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
     page: "backup.md#monitoring-backup-age",
@@ -158,7 +247,9 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseArchiveBehind",
     severity: "warning",
-    expr: `porpoise_archive_lag_seconds{$of} > 900`,
+    expr: whileActive(
+      `max ${BY_CLUSTER} (porpoise_archive_lag_seconds{$of} > porpoise_archive_lag_limit_seconds{$of})`,
+    ),
     for: "5m",
     summary: `Binary log archiving for MySQL cluster ${CLUSTER} is {{ $value | humanizeDuration }} behind. Point-in-time recovery does not cover that period.`,
     remedy:
@@ -195,7 +286,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseCertificateEnds",
     severity: "warning",
-    expr: `min by (namespace, cluster, instance) (porpoise_certificate_expiration_timestamp_seconds{$of} or mysql_global_status_ssl_server_not_after{$of}) - time() < 7 * 86400`,
+    expr: `min ${BY_MEMBER} (porpoise_certificate_expiration_timestamp_seconds{$of} or mysql_global_status_ssl_server_not_after{$of}) - time() < 7 * 86400`,
     for: "1h",
     summary: `The TLS certificate of member ${MEMBER} expires in {{ $value | humanizeDuration }}.`,
     remedy:
@@ -205,7 +296,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseConnectionsNearlyUsedUp",
     severity: "warning",
-    expr: `mysql_global_status_threads_connected{$of} / mysql_global_variables_max_connections{$of} > 0.8 or porpoise_connections_used_up{$of} == 1`,
+    expr: `max ${BY_MEMBER} (mysql_global_status_threads_connected{$of} / mysql_global_variables_max_connections{$of} > 0.8 or porpoise_connections_used_up{$of} == 1)`,
     for: "5m",
     summary: `Member ${MEMBER} is at or near its connection limit.`,
     remedy:
@@ -215,16 +306,16 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseLocksHoldUp",
     severity: "warning",
-    expr: `mysql_global_status_innodb_row_lock_current_waits{$of} > 0 or sum by (namespace, cluster, instance, role) (mysql_info_schema_processlist_threads{$of,state=~"waiting_for_table_.*lock"}) > 0`,
+    expr: `max ${BY_MEMBER} (max_over_time(porpoise_oldest_lock_wait_seconds{$of}[1m])) > 10`,
     for: "2m",
-    summary: `Statements on member ${MEMBER} are blocked waiting for locks.`,
+    summary: `Statements on member ${MEMBER} have been waiting for locks for up to {{ $value | humanizeDuration }}.`,
     remedy: "Query sys.innodb_lock_waits and sys.schema_table_lock_waits to find the blocking session.",
     page: "troubleshooting.md#symptoms",
   },
   {
     name: "PorpoiseManyFailovers",
     severity: "warning",
-    expr: `sum ${by} (increase(porpoise_elections_total{$of,result="won"}[1h])) > 4`,
+    expr: `sum ${BY_CLUSTER} (increase(porpoise_elections_total{$of,result="won"}[1h])) > 4`,
     for: "0m",
     summary: `The primary of MySQL cluster ${CLUSTER} changed {{ $value | humanize }} times in the last hour.`,
     remedy:
@@ -234,7 +325,9 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseWritesMissTheirGoal",
     severity: "warning",
-    expr: `porpoise:writable:ratio_1h{$of} < ${MIN_AVAILABILITY} and porpoise:writable:ratio_5m{$of} < ${MIN_AVAILABILITY}`,
+    expr: whileActive(
+      `porpoise:writable:ratio_1h{$of} < ${MIN_AVAILABILITY} and porpoise:writable:ratio_5m{$of} < ${MIN_AVAILABILITY}`,
+    ),
     for: "2m",
     summary: `MySQL cluster ${CLUSTER} is missing its 99.95% write availability objective. At this rate, the monthly error budget lasts less than two days.`,
     remedy: "Check the cluster's other alerts for the cause.",

@@ -16,12 +16,27 @@ interface AlertRule {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-export const buildAlertRule = (alert: AlertDefinition, scope?: PrometheusRuleScope): AlertRule => ({
+/** The location of the runbooks in Porpoise's source tree. */
+const DEFAULT_RUNBOOK_URL = "docs/runbooks.md";
+
+export const buildAlertRule = (
+  alert: AlertDefinition,
+  scope?: PrometheusRuleScope,
+  runbookUrl = DEFAULT_RUNBOOK_URL,
+): AlertRule => ({
   alert: alert.name,
-  expr: applyRuleScope(alert.expr, scope),
+  expr: applyRuleScope(
+    scope?.cluster === undefined ? alert.expr : (alert.singleClusterExpr ?? alert.expr),
+    scope,
+  ),
   for: alert.for,
   labels: { severity: alert.severity },
-  annotations: { summary: alert.summary, description: alert.remedy, page: `docs/${alert.page}` },
+  annotations: {
+    summary: alert.summary,
+    description: alert.remedy,
+    page: `docs/${alert.page}`,
+    runbook_url: `${runbookUrl}#${alert.name.toLowerCase()}`,
+  },
 });
 
 export const buildRecordingRule = (
@@ -33,13 +48,14 @@ export const buildRecordingRule = (
 });
 
 /** Without a scope, the rules cover every cluster that Prometheus scrapes. */
-export const buildClusterRuleGroups = (scope?: PrometheusRuleScope): readonly PrometheusRuleGroup[] => [
+export const buildClusterRuleGroups = (
+  scope?: PrometheusRuleScope,
+  runbookUrl?: string,
+): readonly PrometheusRuleGroup[] => [
   { name: "porpoise-goals", rules: CLUSTER_RECORDING_RULES.map((one) => buildRecordingRule(one, scope)) },
   {
     name: "porpoise-clusters",
-    rules: CLUSTER_ALERTS.filter(({ isOfOne }) => !isOfOne || scope?.cluster !== undefined).map((one) =>
-      buildAlertRule(one, scope),
-    ),
+    rules: CLUSTER_ALERTS.map((one) => buildAlertRule(one, scope, runbookUrl)),
   },
 ];
 

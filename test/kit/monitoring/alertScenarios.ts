@@ -3,12 +3,13 @@
  * three-instance cluster with a nightly backup, and its controller.
  */
 
-type Series = Readonly<Record<string, string>>;
+export type Series = Readonly<Record<string, string>>;
 
-const shop = 'namespace="retail",cluster="shop"';
-const formatLabels = (instance: number, more = ""): string => `{${shop},instance="shop-${instance}"${more}}`;
-const primary = formatLabels(0, ',role="primary"');
-const replica = formatLabels(1, ',role="replica"');
+export const shop = 'namespace="retail",cluster="shop"';
+export const formatLabels = (instance: number, more = ""): string =>
+  `{${shop},instance="shop-${instance}"${more}}`;
+export const primary = formatLabels(0, ',role="primary"');
+export const replica = formatLabels(1, ',role="replica"');
 /** Builds the same series for the primary and the replica. Porpoise's own metrics have no role label. */
 const forBothInstances = (name: string, values: string): Series =>
   Object.fromEntries(
@@ -22,6 +23,10 @@ const GIB = 2 ** 30;
 
 /** `#` stands for the number of samples, and `~` for the sample interval in seconds. */
 export const HEALTHY_METRIC_SERIES: Series = {
+  [`porpoise_cluster_active{${shop}}`]: "1x#",
+  [`porpoise_cluster_available{${shop}}`]: "1x#",
+  [`porpoise_cluster_monitored{${shop}}`]: "1x#",
+  [`porpoise_archive_lag_limit_seconds{${shop}}`]: "300x#",
   ...forBothInstances("porpoise_agent_up", "1x#"),
   [`porpoise_primary${formatLabels(0)}`]: "1x#",
   [`porpoise_primary${formatLabels(1)}`]: "0x#",
@@ -85,6 +90,31 @@ export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
     after: "12m",
   },
   PorpoiseMemberDown: { series: { [`mysql_up${replica}`]: "1x10 0x100" }, after: "12m" },
+  PorpoiseMemberRestarting: {
+    series: { [`porpoise_mysqld_up${formatLabels(1)}`]: "1 0 1 0 1 0 1 0 1x#" },
+    after: "5m",
+  },
+  PorpoiseClusterStalled: {
+    series: { [`porpoise_cluster_trouble{${shop},condition="Stalled",reason="ImagePull"}`]: "1x#" },
+    after: "6m",
+  },
+  PorpoiseReplicaClusterStalled: {
+    series: { [`porpoise_site_stalled${formatLabels(0)}`]: "1x#" },
+    after: "6m",
+  },
+  PorpoiseReplicaClusterBehind: {
+    series: {
+      [`porpoise_site_lag_seconds${formatLabels(0)}`]: "4000x#",
+      [`porpoise_site_delay_seconds{${shop}}`]: "3600x#",
+    },
+    after: "6m",
+  },
+  PorpoiseTransactionsDiscarded: { series: { [`porpoise_site_discarded{${shop}}`]: "0 1x#" }, after: "2m" },
+  PorpoiseAccountFailed: {
+    series: { [`porpoise_accounts_failed{${shop},kind="MySQLUser"}`]: "1x#" },
+    after: "11m",
+  },
+  PorpoiseBackupFailed: { series: { [`porpoise_backup_failed{${shop}}`]: "1x#" }, after: "6m" },
   PorpoiseReplicaBehind: {
     series: { [`porpoise_replication_lag_seconds${formatLabels(1)}`]: "0+30x100" },
     after: "12m",
@@ -109,12 +139,15 @@ export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
   },
   PorpoiseBackupOverdue: {
     // The test's clock begins in 1970.
-    series: { [`porpoise_last_good_backup_timestamp_seconds{${shop}}`]: "1x#" },
-    after: "49h",
+    series: { [`porpoise_backup_expected_since_timestamp_seconds{${shop}}`]: "60x#" },
+    after: "12m",
   },
   PorpoiseNeverBackedUp: {
-    series: { [`porpoise_last_good_backup_timestamp_seconds{${shop}}`]: "0x#" },
-    after: "27h",
+    series: {
+      [`porpoise_last_good_backup_timestamp_seconds{${shop}}`]: "0x#",
+      [`porpoise_backup_expected_since_timestamp_seconds{${shop}}`]: "60x#",
+    },
+    after: "12m",
   },
   PorpoiseArchiveBehind: {
     series: { [`porpoise_archive_lag_seconds{${shop}}`]: "0+30x100" },
@@ -143,7 +176,7 @@ export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
     after: "6m",
   },
   PorpoiseLocksHoldUp: {
-    series: { [`mysql_global_status_innodb_row_lock_current_waits${primary}`]: "0x10 3x100" },
+    series: { [`porpoise_oldest_lock_wait_seconds${primary}`]: "0x10 15 45 25 5 35 15 45 25" },
     after: "8m",
   },
   PorpoiseManyFailovers: {

@@ -33,6 +33,7 @@ export class BackupMetricsHarness {
   private readonly metrics = createTestControllerMetrics({
     known: () => [this.world.cluster()],
     backups: () => this.world.book.listLastSuccessTimes(),
+    backupHistory: (cluster) => this.world.book.summariseCluster(cluster),
     archives: () => this.world.archives.collectMetrics(new Date(Date.now() + this.aheadMs)),
   });
 
@@ -131,6 +132,10 @@ export class BackupMetricsHarness {
   recordSuccessfulBackup(ended: Date): void {
     const { book } = this.world;
     const endTime = ended.toISOString();
+    // A nightly schedule expects a backup from the last two days.
+    book.setExpectations([
+      { cluster: CLUSTER_KEY, namespace: "retail", sinceMs: Date.now() - 2 * 86_400_000 },
+    ]);
     book.replaceAll([
       {
         apiVersion: API_VERSION,
