@@ -87,3 +87,16 @@ test.each([
   expect(err).toContain(message);
   expect(code).toBe(2);
 });
+
+test("logs -f reports each interruption once, and reports when the log resumes", async () => {
+  let polls = 0;
+  person.meanwhile = () => {
+    polls += 1;
+    if (polls === 1 || polls === 5) person.api.logs.delete("shop-1-0/mysql");
+    if (polls === 4) person.api.logs.set("shop-1-0/mysql", ["2026-11-21T09:01:00Z mysqld | again"]);
+    if (polls === 8) person.stop();
+  };
+  const { err } = await person.runCommand("logs", "-f", "--instance=shop-1");
+  expect(err.match(/Reconnect\w+/g)).toEqual(["Reconnecting", "Reconnected", "Reconnecting"]);
+  expect(err).toMatch(/Reconnecting to the log of shop-1: .*the container has no log/);
+});

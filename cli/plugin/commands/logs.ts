@@ -82,6 +82,7 @@ kubectl porpoise logs shop --previous --instance=shop-2`,
       world,
       last,
       onLine: (line) => matchesLogComponent(line, component) && show(line),
+      onNotice: (text) => output.printNotice(text),
     });
   },
 });

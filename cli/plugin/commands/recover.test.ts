@@ -120,3 +120,12 @@ test("recover does not wait for a starting member if the others have quorum", as
   expect(requests).toHaveLength(3);
   expect(err).toContain("Requesting recovery plans from shop-0, shop-1, shop-2");
 });
+
+test("recover contacts no agent while a certificate mismatch hides a running majority", async () => {
+  const conditions = [{ type: "Available", status: "Unknown", reason: "CertificateMismatch" }];
+  person.api.put({ ...buildSampleCluster(), status: { conditions } } as never);
+  const { err, code } = await person.runCommand("recover", "shop", "--yes", "--no-wait");
+  expect(requests).toEqual([]);
+  expect(err).toContain("Restore Secret shop-ca");
+  expect(code).toBe(1);
+});

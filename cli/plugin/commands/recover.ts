@@ -1,5 +1,6 @@
 import { listDeclaredMembers } from "../../../api/kinds/members";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../../api/kinds/names";
 import { ACTION_FLAGS } from "../actions/runAction";
 import { confirmByTypingName, YES_FLAG } from "../actions/confirm";
 import { SHORT_WAIT_LIMIT_MS, waitForCompletion } from "../actions/waitForCompletion";
@@ -48,6 +49,7 @@ kubectl porpoise recover shop --dry-run
 kubectl porpoise recover shop`,
   async run(call) {
     const cluster = await resolveClusterArgument(call, call.words[0]);
+    rejectCertificateMismatch(cluster);
     const { name, namespace } = cluster.metadata;
     const members = listDeclaredMembers(cluster)
       .filter(({ kind }) => kind === "voter")
@@ -80,6 +82,16 @@ kubectl porpoise recover shop`,
     return CLI_EXIT_CODES.done;
   },
 });
+
+/** The survivor cannot reach members that trust another CA, and would discard their data. */
+function rejectCertificateMismatch({ metadata: { name }, status }: MySQLCluster): void {
+  if (
+    status?.conditions?.some(({ type, reason }) => type === "Available" && reason === "CertificateMismatch")
+  )
+    throw new CliError(
+      `a majority of cluster ${name} is running, but its certificates do not match, so a recovery could discard data. Restore Secret ${resourceNames.caSecret(name)}, or wait for the pods to load the new certificates. If the Available condition is out of date, check that the controller is running.`,
+    );
+}
 
 async function collectRecoveryPlans(
   call: RecoverCall,

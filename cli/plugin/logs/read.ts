@@ -64,24 +64,28 @@ const buildLogQuery = (query: PodLogSource["query"]): Record<string, string> => 
 /** A log stream ends when its container restarts, and is reopened after this delay. */
 const RECONNECT_DELAY_MS = 2_000;
 
-/**
- * Streams new log lines until Ctrl-C, across pod restarts.
- * @param last the timestamp of the last line already printed, by instance
- */
+interface FollowOptions {
+  readonly world: CliHost;
+  /** The timestamp of the last line already printed, by instance. */
+  readonly last: Map<string, string>;
+  readonly onLine: (line: MemberLogLine) => void;
+  readonly onNotice: (text: string) => void;
+}
+
+/** Streams new log lines until Ctrl-C, across pod restarts. */
 export async function followMemberLogs(
   { api, namespace }: PodLogSource,
-  {
-    world,
-    last,
-    onLine,
-  }: { world: CliHost; last: Map<string, string>; onLine: (line: MemberLogLine) => void },
+  { world, last, onLine, onNotice }: FollowOptions,
 ): Promise<void> {
   const { signal } = world;
   const follow = async (instance: string): Promise<void> => {
+    let isInterrupted = false;
     while (!signal.aborted) {
       const since = last.get(instance);
       const query = buildLogQuery({ follow: "true", ...(since && { sinceTime: since }) });
       const line = (text: string): void => {
+        if (isInterrupted) onNotice(`Reconnected to the log of ${instance}`);
+        isInterrupted = false;
         const one = parsePodLogLine(instance, text);
         // sinceTime has a resolution of one second, so some lines arrive again.
         if (!isLaterTimestamp(one.time, last.get(instance))) return;
@@ -91,6 +95,8 @@ export async function followMemberLogs(
       // A missing or starting pod returns 404 or 400, which is retried. Permission errors are permanent.
       await api.log(buildPodRef(instance, namespace), query, { line, signal }).catch((error: unknown) => {
         if (error instanceof KubeError && [401, 403].includes(error.status)) throw error;
+        if (!isInterrupted) onNotice(`Reconnecting to the log of ${instance}: ${toCliError(error).message}`);
+        isInterrupted = true;
       });
       await world.pause(RECONNECT_DELAY_MS);
     }
