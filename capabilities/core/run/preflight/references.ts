@@ -20,12 +20,18 @@ interface Reference {
 
 type Referenced = KubeObject & { readonly data?: object; readonly binaryData?: object };
 
+/** This driver creates the Secrets for a pod's environment only when that pod mounts its volume. */
+const SECRETS_STORE_DRIVER = "secrets-store.csi.k8s.io";
+
 export async function findMissingReference(
   { kube, namespace }: Pick<ReconcileContext, "kube" | "namespace">,
   spec: V1PodSpec,
 ): Promise<Obstacle | undefined> {
+  const createsSecrets = (spec.volumes ?? []).some(({ csi }) => csi?.driver === SECRETS_STORE_DRIVER);
   const references = [
-    ...listContainers(spec).flatMap((container) => listEnvReferences(container, spec)),
+    ...listContainers(spec)
+      .flatMap((container) => listEnvReferences(container, spec))
+      .filter(({ kind }) => kind !== "Secret" || !createsSecrets),
     ...(spec.volumes ?? []).flatMap(listVolumeReferences),
   ];
   for (const { field, kind, name, keys } of references) {
