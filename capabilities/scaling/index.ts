@@ -2,7 +2,7 @@ import { readPoolAdmission } from "../../webhooks/mysqlreadpool/admission";
 import type { CapabilityDefinition } from "../capability";
 import { scheduledStopReconciler } from "./scheduledStop/reconciler";
 import { clusterStopReconciler, instancesReconciler, scaleInReconciler } from "./instances/reconciler";
-import { ReadPoolCache } from "./pools/readPoolCache";
+import { ReadPoolCache, type ReadPoolObject } from "./pools/readPoolCache";
 import { createReadPoolReconciler } from "./pools/reconciler";
 import { podResizeReconciler } from "./resources/reconciler";
 import { claimsReconciler } from "./storage/claims";
@@ -18,7 +18,10 @@ export const scalingCapability: CapabilityDefinition = {
     const pools = new ReadPoolCache(enqueue);
     return {
       watches: [
-        watchResource(pools.kind, (pool) => pools.update(pool)),
+        {
+          ...watchResource(pools.kind, (pool) => pools.update(pool)),
+          onDeleted: (pool) => pools.remove(pool as ReadPoolObject),
+        },
         watchOwned("apps/v1", "StatefulSet"),
         watchOwned("v1", "PersistentVolumeClaim"),
         watchOwned("policy/v1", "PodDisruptionBudget"),

@@ -12,6 +12,7 @@ export const EXEMPTIONS: readonly (readonly [RegExp, reason: string])[] = [
     /Cluster\.(bootstrap|encryption|storage\.(emptyDir|dataSource))$/,
     "It takes effect only when a cluster is created.",
   ],
+  [/alerts\.runbookUrl$/, "It only appears in a PrometheusRule, and neither environment runs Prometheus."],
   [/Cluster\.group$/, "It needs topology: group, to which an existing cluster cannot change."],
   [/Cluster\.replicaOf$|Restore\.followed$/, "It needs a second cluster."],
   [

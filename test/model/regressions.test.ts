@@ -39,6 +39,16 @@ test.each<[string, Fields, Command[]]>([
     THREE,
     [change("storage.extra[].size", "1Gi", 0), change("storage.extra[].storageClass", "disks-fixed")],
   ],
+  [
+    "a deleted MySQLReadPool does not make every reconcile fail",
+    ONE,
+    [edit("MySQLReadPool.instances", 2, 0)],
+  ],
+  [
+    "cancelling a reconfigure operation announces the restart that rolls it back",
+    ONE,
+    [edit("MySQLOperation.reconfigure.config", { innodb_read_io_threads: 2 }, 4)],
+  ],
 ])("%s", async (_, spec, commands) => {
   const { administrator, violation } = await runSequence(QUICK_FORM, spec, commands);
   expect(violation && administrator.describe(violation)).toBeUndefined();

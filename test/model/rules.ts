@@ -71,7 +71,9 @@ export class RuleChecker {
   /** The healthy instances that Porpoise took down and that are not back, with the spec's generation then. */
   private readonly takenDown = new Map<string, number | undefined>();
   private readonly operationStarts = new Map<string, Observation>();
-  private crashes: number;
+  /** The mysqld exits that agents have reported. An overloaded machine adds some that no command caused. */
+  readonly crashes = new Set<string>();
+  private readonly initialCrashEvents: number;
   private term: number;
   private isFailbackAnnounced = false;
   /** The last converged state, and what has happened since. */
@@ -81,7 +83,7 @@ export class RuleChecker {
   constructor(public latest: Observation) {
     this.baseline = latest;
     this.term = findElection(latest)?.term ?? 0;
-    this.crashes = countEvents(latest, "MysqldEnded");
+    this.initialCrashEvents = countEvents(latest, "MysqldEnded");
   }
 
   recordRequest(request: Request, warnings: readonly string[], isMistake: boolean): void {
@@ -90,9 +92,11 @@ export class RuleChecker {
       this.announcements = this.announcements.map((one) => ({ ...one, ignoresWindow: true }));
     this.announcements.push(...parsePlan(request, warnings));
     // Only a resize to an unsuitable size has a reason to fall back to a restart.
-    if (isMistake && warnings.some((line) => line.startsWith("plan: fallback:")))
+    const mayFallBack = isMistake && warnings.some((line) => line.startsWith("plan: fallback:"));
+    const rollsBack = warnings.some((line) => /^plan: cancel: .*restart again/.test(line));
+    if (mayFallBack || rollsBack)
       for (const { name } of this.latest.instances)
-        this.announcements.push({ action: "restart", instance: name, ignoresWindow: false });
+        this.announcements.push({ action: "restart", instance: name, ignoresWindow: rollsBack });
     this.isFailbackAnnounced ||= warnings.some((line) => /^plan: .*weight.*switchover/.test(line));
     this.episode.requests++;
     this.episode.isTroubled ||= isMistake;
@@ -101,7 +105,6 @@ export class RuleChecker {
   }
 
   recordCrash(): void {
-    this.crashes++;
     this.episode.hadCrash = true;
   }
 
@@ -112,9 +115,17 @@ export class RuleChecker {
     if (hasCondition(after, "Stalled"))
       this.episode.stalledBy =
         after.cluster.status?.conditions?.find(({ type }) => type === "Stalled")?.message ?? "";
+    this.observeCrashes();
     this.checkRemovals(before);
     this.checkSwitchover(before);
     after.operations.forEach((operation) => this.checkOperation(operation));
+  }
+
+  private observeCrashes(): void {
+    const known = this.crashes.size;
+    for (const { name, member } of this.latest.instances)
+      if (member?.lastEnd) this.crashes.add(`${member.lastEnd.at}: mysqld on ${name} ${member.lastEnd.how}`);
+    if (this.crashes.size > known) this.recordCrash();
   }
 
   private checkRemovals(before: Observation): void {
@@ -144,9 +155,10 @@ export class RuleChecker {
     this.disruptions++;
     // An instance that has become the primary since its restart was announced must still switch over first.
     const actions = action === "switchover" ? [action, "restart"] : [action];
-    const matching = actions.flatMap((wanted) =>
-      this.announcements.filter((one) => one.action === wanted && (one.instance ?? instance) === instance),
-    );
+    const matching = actions.flatMap((wanted) => [
+      ...this.announcements.filter((one) => one.action === wanted && one.instance === instance),
+      ...this.announcements.filter((one) => one.action === wanted && one.instance === undefined),
+    ]);
     if (matching.length === 0) throw new Violation(`rule 3, unannounced ${action}`, instance);
     const isClosed = isWindowClosed(before) && isWindowClosed(this.latest);
     const used = matching.find(({ ignoresWindow }) => ignoresWindow === isClosed) ?? matching[0]!;
@@ -206,9 +218,8 @@ export class RuleChecker {
 
   private checkCalm(): void {
     const { latest, baseline, episode } = this;
-    const reportedCrashes = countEvents(latest, "MysqldEnded");
-    if (episode.isTroubled) this.crashes = Math.max(this.crashes, reportedCrashes);
-    if (reportedCrashes > this.crashes) throw new Violation("rule 4, repeated event", "MysqldEnded");
+    const reportedCrashes = countEvents(latest, "MysqldEnded") - this.initialCrashEvents;
+    if (reportedCrashes > this.crashes.size) throw new Violation("rule 4, repeated event", "MysqldEnded");
     if (episode.isTroubled || episode.hadCrash || episode.requests !== 1) return;
     const alarm = ["QuorumLost", "FailedOver"].find(
       (reason) => countEvents(latest, reason) > countEvents(baseline, reason),

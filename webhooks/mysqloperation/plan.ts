@@ -15,7 +15,7 @@ export function describeOperationPlan({
   if (previous !== undefined) {
     const isCancelled = next.spec.cancel === true && previous.spec.cancel !== true;
     return isCancelled
-      ? [createPlanEntry(["spec", "cancel"], describeCancellation(next.status?.phase ?? "Queued"))]
+      ? [createPlanEntry(["spec", "cancel"], describeCancellation(next.status?.phase ?? "Queued", type))]
       : [];
   }
   const known = getClusterWithMembers(facts);
@@ -43,7 +43,9 @@ function describeWindow({ spec }: MySQLOperation, { cluster }: OperationAdmissio
     : [];
 }
 
-function describeCancellation(phase: string): string {
+function describeCancellation(phase: string, type: string): string {
+  if (phase === "Running" && ["reconfigure", "upgrade"].includes(type))
+    return "cancel: the change is rolled back if possible; instances that restarted for it restart again";
   return phase === "Queued"
     ? "cancel: the operation will not start"
     : "cancel: the operation stops at the next safe point";

@@ -57,6 +57,7 @@ async function main(): Promise<void> {
         process.env["SHRINK"] === "1",
       );
       totals.disruptions += administrator.checker.disruptions;
+      for (const crash of administrator.checker.crashes) print(`seed ${seed}: ${crash}`);
       totals[violation ? "failed" : "passed"]++;
       print(`seed ${seed} ${violation ? `FAILED: ${administrator.describe(violation)}` : "passed"}`);
     }

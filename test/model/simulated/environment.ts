@@ -78,8 +78,10 @@ export class SimulatedEnvironment implements Environment {
       .filter(({ query }) => RECONCILED_RECORDS.includes(query.kind));
     server.onChange = (object, previous) => {
       if (isProgress(object, previous)) this.idleMoments = 0;
-      for (const watch of watches)
-        if (watch.query.kind === object.kind) watch.onChanged(object, () => undefined);
+      for (const watch of watches.filter(({ query }) => query.kind === object.kind)) {
+        watch.onChanged(object, () => undefined);
+        if (!server.find(object.kind, object.metadata.name)) watch.onDeleted?.(object, () => undefined);
+      }
     };
     this.ports = {
       kube: server,
