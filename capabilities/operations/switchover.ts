@@ -7,6 +7,7 @@ import type { MemberStatus } from "../../api/wire/memberStatus";
 import { getAgentAddress } from "../../lib/agentClient/client";
 import type { ObservedInstance } from "../core/cluster/instance";
 import {
+  describeChangeOfPrimary,
   formatTermPhrase,
   wasElectedAfterTerm,
   getCurrentTermElectionMs,
@@ -146,12 +147,6 @@ function evaluateNewPrimary(
     end: buildFailedOutcome(`${before}: ${winner} ${formatTermPhrase(primary)}${wanted}.`),
   };
 }
-
-/** The old primary may have failed before it could transfer leadership. */
-const describeChangeOfPrimary = ({ lastFailover, term }: MemberStatus): string =>
-  lastFailover?.term === term && lastFailover.reason !== "transfer"
-    ? `Failed over (${lastFailover.reason})`
-    : "Switched over";
 
 /** Uses the duration that the new primary measured. */
 function describeElectionTime(primary: MemberStatus): string {

@@ -16,9 +16,9 @@ import { ConvergingClusterSimulation } from "./simulatedCluster";
 
 /** Objects that the controller does not create, or that it rewrites on every reconcile. */
 const IGNORED_KINDS = /^(Event|MySQLCluster|Pod|EndpointSlice) /;
-/** Keys whose values are unique to each cluster. The `applied` annotation is a digest that includes them. */
+/** Keys that record a cluster's identity or history. The `applied` annotation is a digest that includes them. */
 const PER_CLUSTER_KEYS =
-  /^(resourceVersion|uid|generation|epoch|clusterId|porpoise\.dev\/(cluster-id|applied)|creationTimestamp)$/;
+  /^(resourceVersion|uid|generation|epoch|clusterId|porpoise\.dev\/(cluster-id|applied|ephemeral-storage-changed)|creationTimestamp)$/;
 const CLUSTER_ID = /"clusterId":"[-\w]+"/;
 /** These kinds inherit labels and annotations only at creation, as api.md documents. */
 const INHERIT_ONCE = /^(Secret|PersistentVolumeClaim) /;

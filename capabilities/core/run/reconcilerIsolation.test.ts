@@ -153,6 +153,7 @@ test("keeps the reconciler names that metrics and logs use", () => {
       "restore",
       "init",
       "instances",
+      "claims",
       "exchange",
       "members",
       "sites",

@@ -1,6 +1,6 @@
 /** Determines how long the cluster had no writable primary (ADR 0052). */
 import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatus";
-import { getElectionDurationMs } from "../../core/cluster/members/leadership";
+import { measureSwitchoverMs, getElectionDurationMs } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import type { ClusterStatus, ClusterStatusContext } from "../../core/run/status/facts";
 
@@ -45,13 +45,4 @@ export function measureWriteOutage(
   if (isComplete && observedMs <= reportedMs + CLOCK_TOLERANCE_MS)
     return { outage: `${Math.round(reportedMs)}ms` };
   return { outage: `${Math.round(Math.max(reportedMs, observedMs))}ms`, outageIsMinimum: true };
-}
-
-/** Heartbeats continue during a switchover, so only the old primary knows when writes stopped. */
-function measureSwitchoverMs(
-  { at, from, term }: FailoverRecord,
-  answers: readonly MemberStatus[],
-): number | undefined {
-  const closed = answers.find(({ name }) => name === from)?.lastWritable;
-  return closed?.term === term - 1 ? Date.parse(at) - Date.parse(closed.at) : undefined;
 }

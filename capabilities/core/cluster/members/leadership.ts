@@ -56,3 +56,18 @@ export function findLastPrimary(instances: readonly ObservedInstance[]): Observe
     member?.lastFailover?.to === name ? member.lastFailover.term : 0;
   return [...instances].sort((a, b) => ledTerm(b) - ledTerm(a))[0];
 }
+
+/** Heartbeats continue during a switchover, so only the old primary knows when writes stopped. */
+export function measureSwitchoverMs(
+  { at, from, term }: FailoverRecord,
+  answers: readonly MemberStatus[],
+): number | undefined {
+  const closed = answers.find(({ name }) => name === from)?.lastWritable;
+  return closed?.term === term - 1 ? Date.parse(at) - Date.parse(closed.at) : undefined;
+}
+
+/** The old primary may have failed before it could transfer leadership. */
+export const describeChangeOfPrimary = ({ lastFailover, term }: MemberStatus): string =>
+  lastFailover?.term === term && lastFailover.reason !== "transfer"
+    ? `Failed over (${lastFailover.reason})`
+    : "Switched over";
