@@ -13,6 +13,11 @@ const mistake = (path: string, value: unknown, wait?: Wait) =>
 
 test.each<[string, Fields, Command[]]>([
   [
+    "scaling in to one instance has to wait for a move to another StorageClass",
+    ONE,
+    [change("instances", 3), change("storage.storageClass", "disks-fixed")],
+  ],
+  [
     "an ephemeral storage request is applied at once, and not by a later resize",
     THREE,
     [change("resources.requests.ephemeral-storage", "1Gi"), change("resources.requests.cpu", "80m")],

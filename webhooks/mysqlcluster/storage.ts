@@ -124,11 +124,32 @@ export const needsNoMove = (
     (one) => one.instance === instance && one.storageClass === storageClass,
   );
 
+/** An unfinished move could never finish without a dispensable instance. */
+function rejectScaleInDuringMove({ next, previous = next }: ClusterAdmissionChange): ValidationProblem[] {
+  const [before, after] = [listDeclaredVoters(previous), listDeclaredVoters(next)];
+  if (countToleratedFailures(before.length) === 0 || countToleratedFailures(after.length) > 0) return [];
+  const wanted = next.spec.storage?.storageClass;
+  const hasOverrides = next.spec.overrides?.some(({ storage }) => storage?.storageClass !== undefined);
+  if (wanted === undefined || hasOverrides === true) return [];
+  const unmoved = listDataVolumeStatuses(previous.status).find(
+    ({ instance, storageClass = wanted }) =>
+      storageClass !== wanted && after.some(({ name }) => name === instance),
+  );
+  if (!unmoved) return [];
+  return [
+    rejectField(["spec", "instances"], `${unmoved.instance} has not moved to StorageClass ${wanted} yet`, {
+      got: `${before.length} -> ${after.length} voters`,
+      remedy: `Wait for the move, or set spec.storage.storageClass: ${unmoved.storageClass}.`,
+    }),
+  ];
+}
+
 /** A move to another class rebuilds each instance from the others, so one instance must be dispensable. */
 export function validateStorageClass(change: ClusterAdmissionChange): ValidationProblem[] {
   const { next, previous } = change;
   const [before, after] = [previous?.spec.storage?.storageClass, next.spec.storage?.storageClass];
-  if (previous === undefined || before === after) return [];
+  if (previous === undefined) return [];
+  if (before === after) return rejectScaleInDuringMove(change);
   const path = ["spec", "storage", "storageClass"];
   const got = `${before ?? "default"} -> ${after ?? "default"}`;
   if (after === undefined) return [warnStorageClassRemoved(path)];
