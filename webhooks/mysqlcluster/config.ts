@@ -21,7 +21,7 @@ import { validateOptionsFitResources } from "./resourceFit";
 import type { ClusterAdmissionChange } from "./rule";
 import { suggestOptionRemedy } from "../../api/mysql/suggestion";
 import { validateOptionValue } from "./optionValues";
-import { describeOptionPathProblem } from "../../api/mysql/pathOptions";
+import { describeOptionPathProblem } from "../../api/plan/pathOptions";
 
 const buildOptionPath = (key: string): FieldPath => ["spec", "config", key];
 

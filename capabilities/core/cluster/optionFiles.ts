@@ -12,7 +12,7 @@ import { decodeTextFile } from "../../../api/mysql/fileText";
 import { INIT_ONLY_OPTIONS, normaliseInitOnlyValue } from "../../../api/mysql/fixedOptions";
 import { parseOptionFile, type OptionFileEntry } from "../../../api/mysql/optionFile";
 import { toBareOptionName } from "../../../api/mysql/options";
-import { describeOptionPathProblem } from "../../../api/mysql/pathOptions";
+import { describeOptionPathProblem } from "../../../api/plan/pathOptions";
 import { isRedundantOption } from "../../../api/mysql/redundantOptions";
 import { getMysqlSeriesName } from "../../../api/mysql/versions";
 import type { KubeObject, Secret, StatefulSet } from "../../../lib/kube/objects";

@@ -1,5 +1,5 @@
 /** Determines how long the cluster had no writable primary (ADR 0052). */
-import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatus";
+import type { FailoverRecord } from "../../../api/wire/memberStatus";
 import { measureSwitchoverMs, getElectionDurationMs } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import type { ClusterStatus, ClusterStatusContext } from "../../core/run/status/facts";

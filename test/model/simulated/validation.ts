@@ -11,7 +11,10 @@ import { parseQuantityNanos } from "../../../api/kinds/quantity";
 import type { KubeObject, Pod, StatefulSet } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 import { merge } from "../schema";
-import type { SimulatedApiServer } from "./apiServer";
+
+interface ObjectLookup {
+  find<T extends KubeObject>(kind: string, name?: string): T | undefined;
+}
 
 export type Claim = KubeObject & Pick<V1PersistentVolumeClaim, "spec" | "status">;
 
@@ -39,12 +42,12 @@ export function applyPodDefaults<T extends KubeObject>(object: T): T {
 type Rejection = readonly [status: number, reason: string];
 
 /** Throws a KubeError if the API server would reject the object. */
-export function validateObject(server: SimulatedApiServer, object: KubeObject): void {
+export function validateObject(server: ObjectLookup, object: KubeObject): void {
   for (const [status, reason] of findRejections(server, object))
     throw new KubeError(status, `write ${object.kind} ${object.metadata.name}`, reason);
 }
 
-function* findRejections(server: SimulatedApiServer, object: KubeObject): Generator<Rejection> {
+function* findRejections(server: ObjectLookup, object: KubeObject): Generator<Rejection> {
   const { kind, metadata } = object;
   yield* validateMetadata(metadata);
   if (kind === "PersistentVolumeClaim") yield* validateClaim(server, object);
@@ -112,10 +115,7 @@ function* validateContainer(
       yield [422, `spec.containers.resources.requests: must be less than or equal to ${resource} limit`];
 }
 
-function* validateClaim(
-  server: SimulatedApiServer,
-  { kind, metadata, spec = {} }: Claim,
-): Generator<Rejection> {
+function* validateClaim(server: ObjectLookup, { kind, metadata, spec = {} }: Claim): Generator<Rejection> {
   const previous = server.find<Claim>(kind, metadata.name);
   if (!previous || isDeepStrictEqual(previous.spec, spec)) return;
   const { phase, capacity } = previous.status!;

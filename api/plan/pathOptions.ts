@@ -1,7 +1,7 @@
 /** Checks the options that name a path to which mysqld writes. The container's root file system is read-only. */
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { POD_PATHS } from "../wire/paths";
-import { toBareOptionName } from "./options";
+import { toBareOptionName } from "../mysql/options";
 
 const PATH_OPTION = /^(secure_file_priv|(slow_query|general)_log_file|innodb_temp_tablespaces_dir)$|tmpdir$/;
 
