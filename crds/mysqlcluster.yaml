@@ -2464,7 +2464,9 @@ spec:
                         runbookUrl:
                           type: string
                           maxLength: 512
-                          pattern: "^https?://[^#{} ]+$"
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^https?://[^#{} ]+$')"
+                              message: "spec.monitoring.alerts.runbookUrl: must be an HTTP or HTTPS URL without an anchor, braces or spaces. Use a value such as https://wiki.example.com/runbooks."
                           description: URL of your copy of the runbooks page. Each alert's runbook_url adds its own anchor.
                     queriesFrom:
                       type: array

@@ -203,6 +203,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "monitoring.dashboard.labels": ["capabilities/monitoring/dashboard.ts", "wanted.labels"],
   "monitoring.alerts.enabled": ["capabilities/monitoring/reconcile.ts", "alerts.enabled"],
   "monitoring.alerts.labels": ["capabilities/monitoring/prometheus.ts", "wanted.labels"],
+  "monitoring.alerts.runbookUrl": ["capabilities/monitoring/prometheus.ts", "wanted.runbookUrl"],
   "monitoring.queriesFrom": ["capabilities/monitoring/deployment.ts", "queriesFrom"],
   "networkPolicy.enabled": ["capabilities/network/policy/reconciler.ts", "wanted.enabled"],
   "networkPolicy.clients": ["capabilities/network/policy/policy.ts", "clients"],

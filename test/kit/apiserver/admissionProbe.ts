@@ -42,7 +42,7 @@ export function startAdmissionProbe(kubeconfig: string, everyMs = 50): Admission
     for (let i = 0; !isStopped; i++) {
       const isValid = i % 2 === 0;
       const { status, body } = await post(url, agent, isValid ? {} : { config: { log_bin: false } });
-      const isExpected = isValid ? status === 201 : status === 422 && body.includes("is managed by Porpoise");
+      const isExpected = isValid ? status === 201 : status === 422 && body.includes("spec.config.log_bin:");
       if (isExpected) answered += 1;
       else refused.push(`${new Date().toISOString()} ${status} ${body.slice(0, 400)}`);
       await sleep(everyMs);

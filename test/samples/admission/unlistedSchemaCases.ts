@@ -337,6 +337,10 @@ const OTHERS: readonly AdmissionCase[] = [
 ];
 
 export const UNLISTED_SCHEMA_CASES: readonly AdmissionCase[] = [
+  {
+    create: clusterFixture({ monitoring: { alerts: { runbookUrl: "wiki/runbooks" } } }),
+    says: "spec.monitoring.alerts.runbookUrl: must be an HTTP or HTTPS URL without an anchor, braces or spaces. Use a value such as https://wiki.example.com/runbooks.",
+  },
   ...NAMES,
   ...CLUSTERS,
   ...BOOTSTRAPS,
