@@ -137,7 +137,7 @@ function mutateRandomField(root: unknown, random: RandomNumberSource): void {
     if (random() < 0.2) delete fields[name];
     else if (typeof below === "string" && random() < 0.5)
       fields[name] = mutateSampleBytes([Buffer.from(below)], random).toString();
-    else fields[name] = pick(random, VALUES);
+    else fields[name] = structuredClone(pick(random, VALUES));
     return;
   }
 }
