@@ -202,7 +202,7 @@ describe("a user with full permissions", () => {
     const { page, company } = session;
     await session.navigate(`${SHOP}/backup`);
     await page.getByLabel(/^Logical backup/).check();
-    await page.getByLabel("Databases").fill("orders, customers");
+    await page.getByRole("textbox", { name: "Databases" }).fill("orders, customers");
     await page.getByText("- customers").waitFor();
     await page.getByRole("button", { name: "Back up now" }).click();
     await page.getByText("In progress").waitFor();
