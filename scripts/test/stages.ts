@@ -136,7 +136,7 @@ const STAGES = {
   ],
   e2e: [defineVitestStep("e2e", 45)],
   simulation: [
-    defineCommandStep("simulation", 10, "make", "test-sim", "FROM=1", "MINUTES=5"),
+    defineCommandStep("simulation", 10, "make", "test-sim", "FROM=1", "SCHEDULES=30000", "MINUTES=5"),
     defineCommandStep("fuzzing", 5, "make", "test-fuzz", "SEED=1", "MINUTES=1"),
   ],
 

@@ -46,7 +46,7 @@ END`,
 const PAGES: readonly Page[] = [
   { page: "connect.md", elsewhere: /^mysql -h|LoadBalancer/ },
   { page: "accounts.md", about: "mysqluser/orders-api", elsewhere: /^mysql -h/ },
-  { page: "configure.md" },
+  { page: "configure.md", first: ["printf '[mysqld]\\nwait_timeout=600\\n' > my.cnf"] },
   { page: "changes.md" },
   { page: "members.md" },
   { page: "operations.md" },
