@@ -27,8 +27,8 @@ export type BackupJobAction =
   | { readonly do: "succeed"; readonly result: SuccessfulJobResult }
   | { readonly do: "give up"; readonly why: BackupFailureReason; readonly message: string }
   /** The Job has read nothing yet, so it is recreated from the current state. */
-  | { readonly do: "begin anew" }
-  | { readonly do: "go on" };
+  | { readonly do: "restart" }
+  | { readonly do: "continue" };
 
 export function decideBackupJobAction(observation: BackupJobObservation): BackupJobAction {
   const { backup, seen, isLate, present } = observation;
@@ -39,8 +39,8 @@ export function decideBackupJobAction(observation: BackupJobObservation): Backup
   // The copy may still finish while the data swap is in progress.
   const lost = (present?.exchange?.closed ? undefined : interruption) ?? describeLostSource(observation);
   if (seen.is === "waiting")
-    return lost !== undefined || isOutdated(observation) ? { do: "begin anew" } : { do: "go on" };
-  return lost === undefined ? { do: "go on" } : giveUp("Error", lost);
+    return lost !== undefined || isOutdated(observation) ? { do: "restart" } : { do: "continue" };
+  return lost === undefined ? { do: "continue" } : giveUp("Error", lost);
 }
 
 const giveUp = (why: BackupFailureReason, message: string): BackupJobAction => ({

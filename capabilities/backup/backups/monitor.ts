@@ -88,10 +88,10 @@ export async function monitorBackup(
       return finishBackup(context, backup, buildSucceededBackupStatus(backup, action.result, now));
     case "give up":
       return abandonAttempt(context, backup, action.why, action.message);
-    case "begin anew":
+    case "restart":
       await removeJob(kube, at);
       return { is: "unbegun" };
-    case "go on":
+    case "continue":
       return recordProgress(context, { backup, job, seen, pods });
   }
 }
