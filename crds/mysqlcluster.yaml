@@ -1975,6 +1975,43 @@ spec:
                             description: "Accounts to copy from an external server, such as api@%.",
                             items: { type: string, minLength: 1, maxLength: 288 },
                           }
+                        exclude: &sourceExclusions
+                          type: object
+                          description: Objects of an external server that are neither copied nor replicated. Each entry is database.name, without quotes or wildcards.
+                          properties:
+                            tables:
+                              type: array
+                              maxItems: 256
+                              x-kubernetes-list-type: set
+                              description: Tables to exclude, together with their triggers.
+                              items: { type: string, minLength: 1, maxLength: 129 }
+                            views:
+                              type: array
+                              maxItems: 256
+                              x-kubernetes-list-type: set
+                              description: Views to exclude.
+                              items: { type: string, minLength: 1, maxLength: 129 }
+                            routines:
+                              type: array
+                              maxItems: 256
+                              x-kubernetes-list-type: set
+                              description: Stored procedures and functions to exclude.
+                              items: { type: string, minLength: 1, maxLength: 129 }
+                            triggers:
+                              type: array
+                              maxItems: 256
+                              x-kubernetes-list-type: set
+                              description: Triggers to exclude.
+                              items: { type: string, minLength: 1, maxLength: 129 }
+                            events:
+                              type: array
+                              maxItems: 256
+                              x-kubernetes-list-type: set
+                              description: Scheduled events to exclude.
+                              items: { type: string, minLength: 1, maxLength: 129 }
+                        checkOnly: &sourceCheckOnly
+                          type: boolean
+                          description: Runs the preflight check of an external server and stops before any data is copied. Remove it to start the copy. It has no effect after the copy.
                 replicaOf:
                   type: object
                   description: >-
@@ -1996,6 +2033,8 @@ spec:
                     tls: *sourceTls
                     databases: *sourceDatabases
                     users: *sourceUsers
+                    exclude: *sourceExclusions
+                    checkOnly: *sourceCheckOnly
                     clusterId:
                       {
                         type: string,

@@ -1210,6 +1210,20 @@ export interface MySQLClusterSpecBootstrapCloneTls {
   readonly caSecretName?: string;
 }
 
+/** Objects of an external server that are neither copied nor replicated. Each entry is database.name, without quotes or wildcards. */
+export interface MySQLClusterSpecBootstrapCloneExclude {
+  /** Tables to exclude, together with their triggers. */
+  readonly tables?: readonly string[];
+  /** Views to exclude. */
+  readonly views?: readonly string[];
+  /** Stored procedures and functions to exclude. */
+  readonly routines?: readonly string[];
+  /** Triggers to exclude. */
+  readonly triggers?: readonly string[];
+  /** Scheduled events to exclude. */
+  readonly events?: readonly string[];
+}
+
 /** Copies the data once from another MySQLCluster or from an external server. */
 export interface MySQLClusterSpecBootstrapClone {
   /** Name of the source MySQLCluster. */
@@ -1228,6 +1242,10 @@ export interface MySQLClusterSpecBootstrapClone {
   readonly databases?: readonly string[];
   /** Accounts to copy from an external server, such as api@%. */
   readonly users?: readonly string[];
+  /** Objects of an external server that are neither copied nor replicated. Each entry is database.name, without quotes or wildcards. */
+  readonly exclude?: MySQLClusterSpecBootstrapCloneExclude;
+  /** Runs the preflight check of an external server and stops before any data is copied. Remove it to start the copy. It has no effect after the copy. */
+  readonly checkOnly?: boolean;
 }
 
 /** Initial data of a new cluster. Defaults to an empty database named app, owned by the account app. init is immutable. */
@@ -1257,6 +1275,20 @@ export interface MySQLClusterSpecReplicaOfTls {
   readonly caSecretName?: string;
 }
 
+/** Objects of an external server that are neither copied nor replicated. Each entry is database.name, without quotes or wildcards. */
+export interface MySQLClusterSpecReplicaOfExclude {
+  /** Tables to exclude, together with their triggers. */
+  readonly tables?: readonly string[];
+  /** Views to exclude. */
+  readonly views?: readonly string[];
+  /** Stored procedures and functions to exclude. */
+  readonly routines?: readonly string[];
+  /** Triggers to exclude. */
+  readonly triggers?: readonly string[];
+  /** Scheduled events to exclude. */
+  readonly events?: readonly string[];
+}
+
 /** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other switches the writer; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */
 export interface MySQLClusterSpecReplicaOf {
   /** Name of the source MySQLCluster. */
@@ -1273,6 +1305,10 @@ export interface MySQLClusterSpecReplicaOf {
   readonly databases?: readonly string[];
   /** Accounts to copy from an external server, such as api@%. */
   readonly users?: readonly string[];
+  /** Objects of an external server that are neither copied nor replicated. Each entry is database.name, without quotes or wildcards. */
+  readonly exclude?: MySQLClusterSpecReplicaOfExclude;
+  /** Runs the preflight check of an external server and stops before any data is copied. Remove it to start the copy. It has no effect after the copy. */
+  readonly checkOnly?: boolean;
   /** The status.clusterId of a source MySQLCluster in another Kubernetes cluster. endpoints must route to its primary. Without endpoints, this cluster replicates only from store. */
   readonly clusterId?: string;
   /** Name of a store in spec.backup.stores that holds the source cluster's backups and binary log archive. It supplies the initial data and any transactions that the source's primary cannot send. */

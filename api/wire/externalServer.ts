@@ -2,6 +2,7 @@
  * An external server that Porpoise does not manage, from which a cluster replicates
  * (`spec.replicaOf.endpoints`).
  */
+import type { MigrationExclusions } from "../kinds/migrationExclusions";
 import type { InitJobConfig } from "./backups";
 import {
   objectSchema,
@@ -37,6 +38,7 @@ export interface MigrationDestination {
   readonly databases?: readonly string[];
   /** The accounts to migrate, such as `api@%`. */
   readonly users?: readonly string[];
+  readonly exclude?: MigrationExclusions;
 }
 
 /**
@@ -50,6 +52,8 @@ export interface MigrationJobConfig extends Pick<
   readonly destination: MigrationDestination;
   /** A one-off copy without replication, for which the source needs no binary log. */
   readonly isOnce?: boolean;
+  /** Stops after the preflight check. */
+  readonly checkOnly?: boolean;
 }
 
 /** The link also answers this query for MariaDB. */

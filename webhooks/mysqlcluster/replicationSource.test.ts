@@ -98,6 +98,23 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
       "spec.bootstrap.clone.method: an external server can be copied only with method dump; got clone. Remove it.",
     ],
   ],
+  [
+    "rejects an exclusion without a database",
+    { replicaOf: { ...EXTERNAL_SERVER, exclude: { views: ["shop.old", "older"] } } },
+    undefined,
+    [
+      "spec.replicaOf.exclude.views: each entry must name its database; got older. Use the form database.name.",
+    ],
+  ],
+  [
+    "rejects changing the exclusions after the copy",
+    { replicaOf: { ...EXTERNAL_SERVER, exclude: { tables: ["shop.a"] } } },
+    {
+      ...buildShopCluster({ replicaOf: { ...EXTERNAL_SERVER, exclude: { tables: ["shop.b"] } } }),
+      status: { term: 1 },
+    },
+    ["spec.replicaOf.exclude: cannot be changed after the initial data copy. Revert the change."],
+  ],
 ])("%s", (_, spec, previous, says) => {
   const change = { next: buildShopCluster(spec), facts: {}, ...(previous && { previous }) };
   expect(

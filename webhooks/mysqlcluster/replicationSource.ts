@@ -13,6 +13,7 @@ import {
   formatExternalSourceName,
   type ReplicationSourceSpec,
 } from "../../api/kinds/externalSource";
+import { listExclusions } from "../../api/kinds/migrationExclusions";
 import {
   createPlanEntry,
   rejectField,
@@ -65,8 +66,8 @@ function validateExternalServer(change: ClusterAdmissionChange, source: ReplicaO
     ];
   const hasOtherSource = previous === undefined && bootstrapsWithData({ ...next.spec, replicaOf: undefined });
   const before = previous?.spec.replicaOf;
-  const changed = (["databases", "users"] as const).filter(
-    (field) => before && previous.status?.term && String(before[field]) !== String(source[field]),
+  const changed = (["databases", "users", "exclude"] as const).filter(
+    (field) => before && previous.status?.term && formatScope(before, field) !== formatScope(source, field),
   );
   return [
     ...(hasOtherSource ? [rejectSecondDataSource(path)] : []),
@@ -77,12 +78,26 @@ function validateExternalServer(change: ClusterAdmissionChange, source: ReplicaO
     ),
     ...rejectIfSet(REPLICA_OF, { store: source.store }, "applies only when the source is a MySQLCluster"),
     ...validateTlsVerification(REPLICA_OF, source),
+    ...validateExclusions(REPLICA_OF, source),
   ];
 }
 
+const formatScope = (source: ReplicaOf, field: "databases" | "users" | "exclude"): string =>
+  field === "exclude" ? JSON.stringify(listExclusions(source.exclude)) : String(source[field]);
+
+const validateExclusions = (at: FieldPath, { exclude }: ReplicationSourceSpec): ValidationProblem[] =>
+  listExclusions(exclude)
+    .filter(({ entry }) => !/.\../s.test(entry))
+    .map(({ field, entry }) =>
+      rejectField([...at, "exclude", field], "each entry must name its database", {
+        got: entry,
+        remedy: "Use the form database.name.",
+      }),
+    );
+
 function validateSourceCluster(change: ClusterAdmissionChange, source: ReplicaOf): ValidationProblem[] {
   const { next, previous } = change;
-  const { endpoints, secretName, tls, databases, users } = source;
+  const { endpoints, secretName, tls, databases, users, exclude, checkOnly } = source;
   const path = [...REPLICA_OF, replicatesFromRemoteCluster(next.spec) ? "clusterId" : "cluster"];
   const hasOtherSource =
     previous === undefined && (bootstrapsWithSql(next.spec) || next.spec.bootstrap?.clone !== undefined);
@@ -90,7 +105,11 @@ function validateSourceCluster(change: ClusterAdmissionChange, source: ReplicaOf
     ...(endpoints
       ? []
       : rejectIfSet(REPLICA_OF, { secretName, tls }, "applies only together with endpoints")),
-    ...rejectIfSet(REPLICA_OF, { databases, users }, "applies only when the source is an external server"),
+    ...rejectIfSet(
+      REPLICA_OF,
+      { databases, users, exclude, checkOnly },
+      "applies only when the source is an external server",
+    ),
     ...(hadExternalSource(change)
       ? [
           rejectField(path, "cannot be set while this cluster is migrating from an external server", {
@@ -137,12 +156,16 @@ function validateRemoteCluster(
 export function validateCloneSource({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   const { clone } = next.spec.bootstrap ?? {};
   if (clone === undefined || previous !== undefined) return [];
-  const { endpoints, secretName, tls, databases, users, method = "auto" } = clone;
+  const { endpoints, secretName, tls, databases, users, exclude, checkOnly, method = "auto" } = clone;
   const [fits, of] = endpoints ? ["dump", "an external server"] : ["clone", "a cluster"];
   return [
     ...(endpoints
-      ? validateTlsVerification(CLONE, clone)
-      : rejectIfSet(CLONE, { secretName, tls, databases, users }, "applies only together with endpoints")),
+      ? [...validateTlsVerification(CLONE, clone), ...validateExclusions(CLONE, clone)]
+      : rejectIfSet(
+          CLONE,
+          { secretName, tls, databases, users, exclude, checkOnly },
+          "applies only together with endpoints",
+        )),
     ...(method === "auto" || method === fits
       ? []
       : [
@@ -188,6 +211,13 @@ export function describeInitialCopy({
   const source = spec.replicaOf ?? spec.bootstrap?.clone ?? {};
   const [at, follows] = spec.replicaOf ? [REPLICA_OF, " and then replicates from it"] : [CLONE, ""];
   if (bootstrapsFromExternalServer(spec)) {
+    if (source.checkOnly === true)
+      return [
+        createPlanEntry(
+          [...at, "checkOnly"],
+          `${metadata.name} checks ${formatExternalSourceName(source)} and copies no data`,
+        ),
+      ];
     const what = `${metadata.name} copies the databases of ${formatExternalSourceName(source)}${follows}`;
     return [createPlanEntry([...at, "endpoints"], `${what}; writes on the source are briefly blocked once`)];
   }

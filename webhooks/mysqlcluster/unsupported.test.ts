@@ -36,6 +36,8 @@ const sourceAt = (at: string): Record<string, readonly [string, string]> => ({
   [`${at}.tls.caSecretName`]: ["capabilities/core/run/externalSource.ts", "name: caSecretName"],
   [`${at}.databases`]: ["workloads/migration/databaseFilter.ts", "databases?.includes"],
   [`${at}.users`]: ["workloads/migration/accounts.ts", "destination.users"],
+  [`${at}.exclude`]: ["api/kinds/migrationExclusions.ts", "exclude?.[field]"],
+  [`${at}.checkOnly`]: ["capabilities/backup/bootstrap/init.ts", "source.checkOnly"],
 });
 const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: string]>> = {
   instances: ["api/kinds/members.ts", "instances"],

@@ -59,6 +59,7 @@ async function planMigration(context: ReconcileContext): Promise<BootstrapPlanLo
   const config: MigrationJobConfig = {
     ...found.config,
     ...(isOnce && { isOnce }),
+    ...(source.checkOnly === true && { checkOnly: true }),
     data: POD_PATHS.data,
     options: selectSchemaAffectingOptions(observed.options ?? {}),
   };

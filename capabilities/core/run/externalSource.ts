@@ -57,6 +57,7 @@ export async function resolveExternalSource(
         owner,
         databases,
         users,
+        exclude: source.exclude,
       },
     },
     // If accounts are migrated, the whole Secret is mounted, because it may hold their passwords.
