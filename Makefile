@@ -108,6 +108,9 @@ test-e2e: $(DEPS) ## Run the short and long end-to-end tests in the sandbox
 test-changes: $(DEPS) ## Test documented procedures: operations, drains, quorum loss, installation and removal
 	@$(TSX) scripts/test.ts changes
 
+test-drills: $(DEPS) ## Cause incidents in the sandbox, and check the alerts, the runbooks and every row ## ONLY=name,name LANES=3 MINUTES= RESUME=1
+	@ONLY=$(ONLY) LANES=$(LANES) MINUTES=$(MINUTES) RESUME=$(RESUME) PATH="$$PWD/node_modules/.bin:$$PATH" vitest run --project drills --reporter=verbose
+
 test-installation: $(DEPS) ## Test RBAC, Helm, certificates and operator failures against real API servers
 	@$(TSX) scripts/test.ts installation
 

@@ -6,6 +6,7 @@ const TIMEOUT_MS = { unit: 60_000, process: 600_000, endToEnd: 900_000, coldStar
 
 const PROCESS = { testTimeout: TIMEOUT_MS.process, isolate: false, globalSetup: ["test/process/setup.ts"] };
 const END_TO_END = { testTimeout: TIMEOUT_MS.endToEnd, globalSetup: ["test/e2e/setup.ts"] };
+const DRILLS = { ...END_TO_END, maxConcurrency: Number(process.env["LANES"] || 3) };
 
 /** The `unit` project needs only Node.js. scripts/test/stages.ts maps the make targets to projects. */
 export default defineConfig({
@@ -21,7 +22,7 @@ export default defineConfig({
             "{agent,api,capabilities,cli,lib,sandbox,scripts,webhooks,workloads}/**/*.test.ts",
             "test/*.test.ts",
             "test/{bench,kit,model,plan,sim,sweep}/**/*.test.ts",
-            "test/{faults,backupFaults}/*.test.ts",
+            "test/{faults,backupFaults,drills}/*.test.ts",
           ],
           testTimeout: TIMEOUT_MS.unit,
           hookTimeout: TIMEOUT_MS.unit,
@@ -44,6 +45,7 @@ export default defineConfig({
       }),
       defineSequentialProject("e2e", ["test/e2e/!(long|changes)/*.test.ts"], END_TO_END),
       defineSequentialProject("e2e-long", ["test/e2e/long/*/*.test.ts"], END_TO_END),
+      defineSequentialProject("drills", ["test/drills/long/*.test.ts"], DRILLS),
       defineSequentialProject("first-steps", ["test/firstSteps/*.test.ts"], {
         testTimeout: TIMEOUT_MS.coldStart,
       }),

@@ -20,10 +20,18 @@ export interface AlertNotification extends WebhookAlert {
   readonly atMs: number;
 }
 
+export interface AlertmanagerAlert {
+  readonly labels: Labels;
+  readonly annotations: Labels;
+  readonly status: { readonly state: "active" | "suppressed" | "unprocessed" };
+}
+
 export interface TestAlertmanager {
   /** The address to which Prometheus sends alerts. */
   readonly address: string;
   readonly calls: readonly AlertNotification[];
+  /** Returns the firing alerts, including the inhibited ones. */
+  listAlerts(): Promise<readonly AlertmanagerAlert[]>;
   /** Waits until an alert of this name fires. Returns the notification time in epoch milliseconds. */
   waitForFiring(name: string, limitMs: number): Promise<number>;
   /** Waits until all alerts of this name are resolved. Returns the time of the last notification. */
@@ -37,9 +45,11 @@ export interface TestAlertmanager {
 const OVERLAY_USR_SHARE_SCRIPT =
   'mount -t overlay overlay -o "lowerdir=$1:/usr/share" /usr/share && shift && exec "$@"';
 
+/** The route and the receivers of `baseConfig` are replaced. */
 export async function startAlertmanager(
   processes: TestProcessGroup,
   port: number,
+  baseConfig: object = {},
 ): Promise<TestAlertmanager> {
   const calls: AlertNotification[] = [];
   const receiver = createServer((request, response) => {
@@ -58,6 +68,7 @@ export async function startAlertmanager(
   const folder = join(processes.directory, "alertmanager");
   await mkdir(folder, { recursive: true });
   const config = {
+    ...baseConfig,
     // Send each alert separately and immediately.
     route: { receiver: "person", group_by: ["..."], group_wait: "0s", group_interval: "1s" },
     receivers: [{ name: "person", webhook_configs: [{ url: `http://127.0.0.1:${receiverPort}/` }] }],
@@ -86,6 +97,8 @@ export async function startAlertmanager(
   return {
     address,
     calls,
+    listAlerts: async () =>
+      (await (await fetch(`http://${address}/api/v2/alerts`)).json()) as AlertmanagerAlert[],
     async waitForFiring(name, limitMs) {
       await waitUntil(`alert ${name}`, () => firing(name).length > 0, limitMs);
       return Math.min(...firing(name).map(({ atMs }) => atMs));

@@ -63,6 +63,7 @@ export interface PrometheusOptions {
   readonly rules?: readonly PrometheusRuleGroup[];
   /** The address of an Alertmanager. */
   readonly wakes?: string;
+  readonly externalLabels?: Readonly<Record<string, string>>;
 }
 
 export async function startPrometheus(
@@ -74,7 +75,12 @@ export async function startPrometheus(
   await mkdir(folder, { recursive: true });
   const interval = `${intervalSeconds}s`;
   const config = {
-    global: { scrape_interval: interval, scrape_timeout: interval, evaluation_interval: interval },
+    global: {
+      scrape_interval: interval,
+      scrape_timeout: interval,
+      evaluation_interval: interval,
+      external_labels: options.externalLabels ?? {},
+    },
     rule_files: ["rules.yaml"],
     scrape_configs: scrapes,
     ...(wakes !== undefined && {

@@ -3,18 +3,16 @@
  * Targets are discovered by annotation, and alerts fire only for real problems.
  */
 import { writeFileSync } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { load } from "js-yaml";
 import { afterAll, beforeAll, expect } from "vitest";
 import { CLUSTER_DASHBOARD } from "../../../../capabilities/monitoring/dashboards/cluster";
 import { CONTROLLER_DASHBOARD } from "../../../../capabilities/monitoring/dashboards/controller";
 import { FLEET_DASHBOARD } from "../../../../capabilities/monitoring/dashboards/fleet";
 import { MYSQL_DASHBOARD } from "../../../../capabilities/monitoring/dashboards/mysql";
-import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { killPodProcess } from "../../../../sandbox/faults";
-import { getKubectlTarget, kubectl } from "../../../../sandbox/kube";
+import { kubectl } from "../../../../sandbox/kube";
 import { readCluster, readInstancePods, readClusterSnapshot } from "../../../kit/cluster/read";
 import { findLongestWriteGap } from "../../../kit/clients/outage";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
@@ -26,6 +24,7 @@ import {
   startPrometheus,
   type TestPrometheus,
 } from "../../../kit/monitoring/prometheus";
+import { loadSandboxScrapeConfigs } from "../../../kit/monitoring/scrapeConfigs";
 import { sleep, waitFor } from "../../../kit/waits";
 import { recordWriteGap } from "../../writeGapResults";
 import { patchClusterSpec, switchPrimaryTo } from "../../members";
@@ -38,7 +37,6 @@ import {
   ensureHealthyCluster,
 } from "../../sharedCluster";
 
-const EXAMPLE = join(CHECKOUT_ROOT, "examples/monitoring/prometheus.yaml");
 const SCRAPE_INTERVAL_SECONDS = 5;
 /** Matches panels that stay empty without backups, an archive or days of data. */
 const EXPECTED_EMPTY_PANELS = /backup|restor|archive/i;
@@ -46,26 +44,12 @@ const EXPECTED_EMPTY_PANELS = /backup|restor|archive/i;
 let started: TestProcessGroup;
 let prometheus: TestPrometheus;
 
-/**
- * Returns the example's scrape configs with a kubeconfig added, because Prometheus runs outside the sandbox.
- */
-async function loadScrapeConfigs(): Promise<readonly object[]> {
-  const { scrape_configs: all } = load(await readFile(EXAMPLE, "utf8")) as {
-    readonly scrape_configs: readonly { readonly kubernetes_sd_configs: readonly object[] }[];
-  };
-  const kubeconfig_file = getKubectlTarget().kubeconfig;
-  return all.map((one) => ({
-    ...one,
-    kubernetes_sd_configs: one.kubernetes_sd_configs.map((each) => ({ ...each, kubeconfig_file })),
-  }));
-}
-
 beforeAll(async () => {
   await loadMysqldExporterImage();
   started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-monitoring-")));
   const options = {
     port: 29_191,
-    scrapes: await loadScrapeConfigs(),
+    scrapes: await loadSandboxScrapeConfigs(),
     intervalSeconds: SCRAPE_INTERVAL_SECONDS,
   };
   prometheus = await startPrometheus(started, options);

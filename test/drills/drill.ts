@@ -1,0 +1,65 @@
+/** The row type of the disaster drills (docs/testing.md#disaster-drills). */
+import type { DrillContext } from "./context";
+
+export type InstanceCount = 1 | 3;
+type PerSize<T> = T | ((instances: InstanceCount) => T);
+type DrillAction = (context: DrillContext) => Promise<unknown>;
+
+export interface DrillStage {
+  /** Causes the incident, or makes the planned change and waits for its end. */
+  readonly act: DrillAction;
+  /**
+   * Exactly the alerts that Alertmanager then delivers, without those that it inhibits. An alert about a
+   * cluster other than `shop` is written as `PorpoiseMemberDown@west`.
+   */
+  readonly alerts: PerSize<readonly string[]>;
+  /** Allows for a threshold that is not shortened, such as a minimum lag. */
+  readonly extraWaitMs?: number;
+}
+
+/**
+ * A drill starts with the healthy, monitored cluster `shop` and a client that writes to it. After each stage,
+ * the diagnosis commands of its alerts' runbooks are run. After `recover`, the cluster must be healthy, have
+ * every acknowledged row and raise no alert.
+ */
+export interface Drill {
+  /** Selects the drill in `make test-drills ONLY=name`. */
+  readonly name: string;
+  readonly instances: readonly InstanceCount[];
+  /** Runs in the empty namespace. A drill with `prepare` or `spec` gets a new cluster. */
+  readonly prepare?: DrillAction;
+  /** Replaces top-level fields of `BASE_SPEC`. */
+  readonly spec?: (context: DrillContext) => object;
+  readonly stages: readonly DrillStage[];
+  /** Applies the runbook's remedy. */
+  readonly recover?: DrillAction;
+  /** The drill leaves the cluster as it found it, so that the next drill can use it. */
+  readonly isClusterReusable?: boolean;
+  /** The volumes are file systems of their own. Otherwise their free space is the host's, and is not scraped. */
+  readonly hasOwnFileSystems?: boolean;
+  /** The drill disrupts the operator. It runs alone, and the operator's alerts count too. */
+  readonly disruptsOperator?: boolean;
+}
+
+export const listExpectedAlerts = ({ alerts }: DrillStage, instances: InstanceCount): readonly string[] =>
+  typeof alerts === "function" ? alerts(instances) : alerts;
+
+/** The runbooks use this name in their commands. */
+export const DRILL_CLUSTER_NAME = "shop";
+
+export function parseAlertKey(key: string): { readonly alert: string; readonly cluster: string } {
+  const [alert = "", cluster = DRILL_CLUSTER_NAME] = key.split("@");
+  return { alert, cluster };
+}
+
+export const formatAlertKey = (alert: string, cluster = DRILL_CLUSTER_NAME): string =>
+  cluster === DRILL_CLUSTER_NAME ? alert : `${alert}@${cluster}`;
+
+/** Small instances that hold no election merely because several drills share the CPU. */
+export const BASE_SPEC = {
+  monitoring: {},
+  resources: { requests: { cpu: "20m", memory: "1Gi" } },
+  storage: { size: "1Gi" },
+  config: { innodb_buffer_pool_size: "128M", innodb_redo_log_capacity: "64M" },
+  failover: { heartbeat: "500ms", electionTimeout: "5s" },
+} as const;
