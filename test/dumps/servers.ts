@@ -19,6 +19,7 @@ const CHROOTS = {
     suite: "bookworm",
     packages: [...TOOLS, "mariadb-server-core", "mariadb-client"],
   },
+  trixie: { suite: "trixie", packages: [...TOOLS, "mariadb-server-core", "mariadb-client"] },
   mariadb: { suite: "sid", packages: [...TOOLS, "mariadb-server-core", "mariadb-client", "mydumper"] },
   mysql: { suite: "sid", packages: [...TOOLS, "mysql-server-core", "mysql-client-core", "mydumper"] },
 } as const satisfies Record<string, Pick<DebianRootSpec, "suite" | "packages">>;

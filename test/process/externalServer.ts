@@ -7,17 +7,35 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { createConnection, type Connection } from "mysql2/promise";
 import { createTestCa, writeCertificates } from "../kit/certificates";
-import { prepareMysqlPackage } from "../kit/process/mysqlPackage";
+import { ensureMysqlWithLegacyTls } from "../kit/process/condaMysql";
+import { prepareMysqlPackage, TEST_CACHE_DIRECTORY } from "../kit/process/mysqlPackage";
 import { waitUntil } from "../kit/waits";
 import { installMysql57 } from "../dumps/legacyMysql";
-import { buildMariadbServerCommands, ensureDumpChroot } from "../dumps/servers";
+import { buildMariadbServerCommands, ensureDumpChroot, type DumpChrootName } from "../dumps/servers";
+
+/** The Debian releases with MariaDB 10.11 and 11.8. */
+const MARIADB_CHROOTS: Readonly<Record<string, DumpChrootName>> = { mariadb: "bookworm", "mariadb-11": "trixie" };
+
+interface ExternalTestServerOptions {
+  readonly directory: string;
+  readonly port: number;
+  /** Defaults to true. */
+  readonly tls?: boolean;
+  /** Additional server options. */
+  readonly options?: readonly string[];
+}
 
 /** Returns the server command and its path options. */
 async function resolveServerCommand(
   series: string,
 ): Promise<{ readonly command: string[]; readonly options: string[] }> {
-  if (series === "mariadb") {
-    const root = await ensureDumpChroot("bookworm");
+  if (series === "5.7.20") {
+    const home = ensureMysqlWithLegacyTls(TEST_CACHE_DIRECTORY);
+    return { command: [join(home, "bin/mysqld")], options: [`--basedir=${home}`, `--lc-messages-dir=${join(home, "share/mysql")}`] };
+  }
+  const chroot = MARIADB_CHROOTS[series];
+  if (chroot) {
+    const root = await ensureDumpChroot(chroot);
     const libraries = ["lib", "usr/lib"].map((each) => join(root, each, "x86_64-linux-gnu"));
     const loader = [join(libraries[0] ?? "", "ld-linux-x86-64.so.2"), "--library-path", libraries.join(":")];
     return {
@@ -40,10 +58,10 @@ async function resolveServerCommand(
 }
 
 /** Initialises the data directory with MariaDB's script, which works only inside its chroot. */
-async function installMariadb(datadir: string): Promise<void> {
-  const root = await ensureDumpChroot("bookworm");
+async function installMariadb(chroot: DumpChrootName, datadir: string): Promise<void> {
+  const root = await ensureDumpChroot(chroot);
   const folder = await mkdtemp(join(root, "tmp/data-"));
-  const args = buildMariadbServerCommands("bookworm").initialise.map((word) =>
+  const args = buildMariadbServerCommands(chroot).initialise.map((word) =>
     word.replace("DATA", folder.slice(root.length)),
   );
   await promisify(execFile)("chroot", [root, ...args]);
@@ -60,7 +78,7 @@ export class ExternalTestServer {
   /** Its certificate names `localhost`. MySQL opens, and upgrades, the data that `directory` already has. */
   static async start(
     series: string,
-    { directory, port }: { directory: string; port: number },
+    { directory, port, tls = true, options: additional = [] }: ExternalTestServerOptions,
   ): Promise<ExternalTestServer> {
     const authority = await createTestCa("outside CA");
     await writeCertificates(directory, await authority.issue(["localhost"]), authority.certificate);
@@ -78,10 +96,12 @@ export class ExternalTestServer {
         `--datadir=${at("data")}`,
         "--secure-file-priv=",
       ],
-      ...[`--ssl-cert=${at("tls.crt")}`, `--ssl-key=${at("tls.key")}`, `--log-error=${at("log")}`],
+      ...(tls ? [`--ssl-cert=${at("tls.crt")}`, `--ssl-key=${at("tls.key")}`] : ["--skip-ssl"]),
+`--log-error=${at("log")}`,
       ...["--innodb-buffer-pool-size=32M", "--max-allowed-packet=64M", "--innodb-use-native-aio=OFF"],
     ];
-    if (series === "mariadb") await installMariadb(at("data"));
+    const chroot = MARIADB_CHROOTS[series];
+ if (chroot) await installMariadb(chroot, at("data"));
     else if (!existsSync(at("data"))) await promisify(execFile)(file, [...args, "--initialize-insecure"]);
     const serving = [
       "--bind-address=127.0.0.1",
@@ -89,10 +109,15 @@ export class ExternalTestServer {
       `--socket=${at("s")}`,
       "--log-bin=old",
       "--server-id=1",
+...additional,
     ];
     const server = new ExternalTestServer(directory, spawn(file, [...args, ...serving], { stdio: "ignore" }));
     await waitUntil(`MySQL ${series}`, () => server.run(["DO 0"]).then(() => true));
     return server;
+  }
+
+  get pid(): number | undefined {
+    return this.process.pid;
   }
 
   get ca(): string {

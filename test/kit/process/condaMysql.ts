@@ -17,13 +17,19 @@ export function ensureCondaMysql(series: string, cache: string): string {
       `MYSQL=${series} is not supported: use ${Object.keys(CONDA_MYSQL_VERSIONS).join(" or ")}, or unset it for 9.7`,
     );
   const folder = join(cache, `mysql-${patch}`);
-  if (!existsSync(folder)) install(patch, folder);
+  if (!existsSync(folder)) install(patch, [`mysql-server=${patch}`, `mysql-client=${patch}`], folder);
   return folder;
 }
 
-function install(patch: string, folder: string): void {
+/** Returns the directory of MySQL 5.7.20, whose TLS library (yaSSL) supports nothing newer than TLS 1.1. */
+export function ensureMysqlWithLegacyTls(cache: string): string {
+  const folder = join(cache, "mysql-5.7.20");
+  if (!existsSync(folder)) install("5.7.20", ["mysql=5.7.20"], folder);
+  return folder;
+}
+
+function install(patch: string, packages: readonly string[], folder: string): void {
   const partial = `${folder}.${process.pid}`;
-  const packages = [`mysql-server=${patch}`, `mysql-client=${patch}`];
   const args = ["create", "--yes", "--quiet", "--prefix", partial, "--channel", "conda-forge", ...packages];
   try {
     execFileSync("micromamba", args, { stdio: ["ignore", "ignore", "inherit"] });
