@@ -1935,8 +1935,14 @@ spec:
                           }
                         tls: &sourceTls
                           type: object
-                          description: TLS verification of the source servers.
+                          description: TLS settings for connections to the source servers.
                           properties:
+                            mode:
+                              {
+                                type: string,
+                                enum: [required, legacy, disabled],
+                                description: "required, the default, needs TLS 1.2 or later. legacy also accepts TLS 1.0, TLS 1.1 and weak keys. disabled sends all data unencrypted and ignores verify. Applies only to an external server.",
+                              }
                             verify:
                               {
                                 type: string,

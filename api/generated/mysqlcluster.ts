@@ -1202,8 +1202,10 @@ export interface MySQLClusterSpecBootstrapCloneEndpointsItem {
   readonly weight?: number;
 }
 
-/** TLS verification of the source servers. */
+/** TLS settings for connections to the source servers. */
 export interface MySQLClusterSpecBootstrapCloneTls {
+  /** required, the default, needs TLS 1.2 or later. legacy also accepts TLS 1.0, TLS 1.1 and weak keys. disabled sends all data unencrypted and ignores verify. Applies only to an external server. */
+  readonly mode?: "required" | "legacy" | "disabled";
   /** identity verifies the certificate and the host name. ca verifies only the certificate. none encrypts without verification. Default: "identity". */
   readonly verify?: "identity" | "ca" | "none";
   /** Name of a Secret with ca.crt. Defaults to the public certificate authorities. */
@@ -1234,7 +1236,7 @@ export interface MySQLClusterSpecBootstrapClone {
   readonly endpoints?: readonly MySQLClusterSpecBootstrapCloneEndpointsItem[];
   /** Name of a Secret with the username and password of a replication account on the source. */
   readonly secretName?: string;
-  /** TLS verification of the source servers. */
+  /** TLS settings for connections to the source servers. */
   readonly tls?: MySQLClusterSpecBootstrapCloneTls;
   /** clone copies the data files of a MySQLCluster. dump makes a logical copy of an external server. auto chooses by the type of source. Default: "auto". */
   readonly method?: "auto" | "clone" | "dump";
@@ -1267,8 +1269,10 @@ export interface MySQLClusterSpecReplicaOfEndpointsItem {
   readonly weight?: number;
 }
 
-/** TLS verification of the source servers. */
+/** TLS settings for connections to the source servers. */
 export interface MySQLClusterSpecReplicaOfTls {
+  /** required, the default, needs TLS 1.2 or later. legacy also accepts TLS 1.0, TLS 1.1 and weak keys. disabled sends all data unencrypted and ignores verify. Applies only to an external server. */
+  readonly mode?: "required" | "legacy" | "disabled";
   /** identity verifies the certificate and the host name. ca verifies only the certificate. none encrypts without verification. Default: "identity". */
   readonly verify?: "identity" | "ca" | "none";
   /** Name of a Secret with ca.crt. Defaults to the public certificate authorities. */
@@ -1299,7 +1303,7 @@ export interface MySQLClusterSpecReplicaOf {
   readonly endpoints?: readonly MySQLClusterSpecReplicaOfEndpointsItem[];
   /** Name of a Secret with the username and password of a replication account on the source. */
   readonly secretName?: string;
-  /** TLS verification of the source servers. */
+  /** TLS settings for connections to the source servers. */
   readonly tls?: MySQLClusterSpecReplicaOfTls;
   /** Databases to copy from an external server. Defaults to all databases. */
   readonly databases?: readonly string[];

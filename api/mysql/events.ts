@@ -20,12 +20,17 @@ export const CLUSTER_LOCAL_TABLES: ReadonlySet<string> = new Set([
 export type InternalAccountNames = readonly string[];
 
 /** The length-prefixed, null-terminated names follow the table ID (6 bytes) and the flags (2 bytes). */
-export function readMappedTableName(event: Buffer): string {
+export function readMappedTable(event: Buffer): { readonly db: string; readonly name: string } {
   const at = EVENT_HEADER_BYTES + 8;
   const database = event.readUInt8(at);
   const table = event.readUInt8(at + 1 + database + 1);
   const name = (from: number, length: number): string => event.toString("utf8", from, from + length);
-  return `${name(at + 1, database)}.${name(at + 1 + database + 2, table)}`;
+  return { db: name(at + 1, database), name: name(at + 1 + database + 2, table) };
+}
+
+export function readMappedTableName(event: Buffer): string {
+  const { db, name } = readMappedTable(event);
+  return `${db}.${name}`;
 }
 
 const POST_HEADER_BYTES = 13;

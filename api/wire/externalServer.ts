@@ -22,6 +22,8 @@ export interface ExternalServerConfig {
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
   /** The folder with `username` and `password`, and `password-<name>` for migrated accounts. */
   readonly account: string;
+  /** Defaults to `required`, which means TLS 1.2 or later. */
+  readonly tlsMode?: "required" | "legacy" | "disabled";
   readonly verify: "identity" | "ca" | "none";
   /** A PEM file. Defaults to the public CAs. */
   readonly ca?: string;
@@ -59,6 +61,20 @@ export interface MigrationJobConfig extends Pick<
 /** The link also answers this query for MariaDB. */
 export const SELECT_GTID_EXECUTED = "SELECT @@global.gtid_executed gtids";
 
+/** Identifies the last change to migrated data that the link has forwarded. `object` is its table, if known. */
+const MIGRATED_CHANGE_MARKER_SCHEMA = objectSchema({ id: stringSchema, object: maybe(stringSchema) });
+export type MigratedChangeMarker = InferMessage<typeof MIGRATED_CHANGE_MARKER_SCHEMA>;
+
+/** Digests of an account's settings on the source. */
+export const ACCOUNT_FINGERPRINT_SCHEMA = objectSchema({
+  password: stringSchema,
+  privileges: stringSchema,
+  isLocked: booleanSchema,
+});
+export type AccountFingerprint = InferMessage<typeof ACCOUNT_FINGERPRINT_SCHEMA>;
+/** The user attribute in which a migrated account keeps its fingerprint from the time of the copy. */
+export const ACCOUNT_FINGERPRINT_ATTRIBUTE = "migratedFrom";
+
 export const EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   /** The transactions committed on all reachable endpoints. They are read after the read-only state. */
   gtids: gtidSetSchema,
@@ -71,6 +87,12 @@ export const EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   open: maybe(stringSchema),
   /** Whether the endpoints are read-only for administrators too. */
   isSealed: booleanSchema,
+  /** Absent while the link is not streaming the binary log. */
+  lastChange: maybe(MIGRATED_CHANGE_MARKER_SCHEMA),
+  /** With the migration checks: the migrated accounts. One that the source has dropped has no fingerprint. */
+  accounts: maybe(
+    listSchema(objectSchema({ name: stringSchema, fingerprint: maybe(ACCOUNT_FINGERPRINT_SCHEMA) })),
+  ),
   /** The blockers and the informational notes from the migration checks. */
   obstacles: maybe(listSchema(stringSchema)),
   notes: maybe(listSchema(stringSchema)),

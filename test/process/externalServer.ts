@@ -14,7 +14,10 @@ import { installMysql57 } from "../dumps/legacyMysql";
 import { buildMariadbServerCommands, ensureDumpChroot, type DumpChrootName } from "../dumps/servers";
 
 /** The Debian releases with MariaDB 10.11 and 11.8. */
-const MARIADB_CHROOTS: Readonly<Record<string, DumpChrootName>> = { mariadb: "bookworm", "mariadb-11": "trixie" };
+const MARIADB_CHROOTS: Readonly<Record<string, DumpChrootName>> = {
+  mariadb: "bookworm",
+  "mariadb-11": "trixie",
+};
 
 interface ExternalTestServerOptions {
   readonly directory: string;
@@ -31,7 +34,10 @@ async function resolveServerCommand(
 ): Promise<{ readonly command: string[]; readonly options: string[] }> {
   if (series === "5.7.20") {
     const home = ensureMysqlWithLegacyTls(TEST_CACHE_DIRECTORY);
-    return { command: [join(home, "bin/mysqld")], options: [`--basedir=${home}`, `--lc-messages-dir=${join(home, "share/mysql")}`] };
+    return {
+      command: [join(home, "bin/mysqld")],
+      options: [`--basedir=${home}`, `--lc-messages-dir=${join(home, "share/mysql")}`],
+    };
   }
   const chroot = MARIADB_CHROOTS[series];
   if (chroot) {
@@ -97,11 +103,11 @@ export class ExternalTestServer {
         "--secure-file-priv=",
       ],
       ...(tls ? [`--ssl-cert=${at("tls.crt")}`, `--ssl-key=${at("tls.key")}`] : ["--skip-ssl"]),
-`--log-error=${at("log")}`,
+      `--log-error=${at("log")}`,
       ...["--innodb-buffer-pool-size=32M", "--max-allowed-packet=64M", "--innodb-use-native-aio=OFF"],
     ];
     const chroot = MARIADB_CHROOTS[series];
- if (chroot) await installMariadb(chroot, at("data"));
+    if (chroot) await installMariadb(chroot, at("data"));
     else if (!existsSync(at("data"))) await promisify(execFile)(file, [...args, "--initialize-insecure"]);
     const serving = [
       "--bind-address=127.0.0.1",
@@ -109,7 +115,7 @@ export class ExternalTestServer {
       `--socket=${at("s")}`,
       "--log-bin=old",
       "--server-id=1",
-...additional,
+      ...additional,
     ];
     const server = new ExternalTestServer(directory, spawn(file, [...args, ...serving], { stdio: "ignore" }));
     await waitUntil(`MySQL ${series}`, () => server.run(["DO 0"]).then(() => true));

@@ -53,6 +53,29 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
     ],
   ],
   [
+    "warns about a source without TLS, whose address is not verified",
+    { replicaOf: { ...BY_ADDRESS, tls: { mode: "disabled", verify: "identity" } } },
+    undefined,
+    [
+      "advice: spec.replicaOf.tls.mode is disabled, so anyone on the network path can read and alter the migrated data. Use it only on a trusted network or through a tunnel.",
+    ],
+  ],
+  [
+    "warns about legacy TLS and still validates the verification",
+    { bootstrap: { clone: { ...EXTERNAL_SERVER, tls: { mode: "legacy", verify: "ca" } } } },
+    undefined,
+    [
+      "advice: spec.bootstrap.clone.tls.mode is legacy, so TLS 1.0, TLS 1.1 and weak keys are accepted. Use it only on a trusted network or through a tunnel.",
+      "spec.bootstrap.clone.tls.verify: requires caSecretName; got ca. Set it to a Secret that contains ca.crt.",
+    ],
+  ],
+  [
+    "rejects a remote cluster without TLS",
+    { replicaOf: { ...EXTERNAL_SERVER, clusterId, tls: { mode: "disabled" } } },
+    undefined,
+    ["spec.replicaOf.tls.mode: applies only when the source is an external server. Remove it."],
+  ],
+  [
     "rejects a Secret without endpoints",
     { replicaOf: { cluster: "west", secretName: "db" } },
     undefined,

@@ -15,6 +15,7 @@ import {
 } from "../../api/kinds/externalSource";
 import { listExclusions } from "../../api/kinds/migrationExclusions";
 import {
+  createAdvice,
   createPlanEntry,
   rejectField,
   type FieldPath,
@@ -77,7 +78,7 @@ function validateExternalServer(change: ClusterAdmissionChange, source: ReplicaO
       }),
     ),
     ...rejectIfSet(REPLICA_OF, { store: source.store }, "applies only when the source is a MySQLCluster"),
-    ...validateTlsVerification(REPLICA_OF, source),
+    ...validateExternalTls(REPLICA_OF, source),
     ...validateExclusions(REPLICA_OF, source),
   ];
 }
@@ -108,6 +109,11 @@ function validateSourceCluster(change: ClusterAdmissionChange, source: ReplicaOf
     ...rejectIfSet(
       REPLICA_OF,
       { databases, users, exclude, checkOnly },
+      "applies only when the source is an external server",
+    ),
+    ...rejectIfSet(
+      [...REPLICA_OF, "tls"],
+      { mode: tls?.mode },
       "applies only when the source is an external server",
     ),
     ...(hadExternalSource(change)
@@ -160,7 +166,7 @@ export function validateCloneSource({ next, previous }: ClusterAdmissionChange):
   const [fits, of] = endpoints ? ["dump", "an external server"] : ["clone", "a cluster"];
   return [
     ...(endpoints
-      ? [...validateTlsVerification(CLONE, clone), ...validateExclusions(CLONE, clone)]
+      ? [...validateExternalTls(CLONE, clone), ...validateExclusions(CLONE, clone)]
       : rejectIfSet(
           CLONE,
           { secretName, tls, databases, users, exclude, checkOnly },
@@ -175,6 +181,25 @@ export function validateCloneSource({ next, previous }: ClusterAdmissionChange):
           }),
         ]),
     ...(next.spec.storage?.dataSource ? [rejectSecondDataSource(CLONE)] : []),
+  ];
+}
+
+function validateExternalTls(at: FieldPath, source: ReplicationSourceSpec): ValidationProblem[] {
+  const { mode, caSecretName } = source.tls ?? {};
+  const path = [...at, "tls", "mode"];
+  const warn = (risk: string): ValidationProblem =>
+    createAdvice(
+      path,
+      `${path.join(".")} is ${mode}, so ${risk}. Use it only on a trusted network or through a tunnel.`,
+    );
+  if (mode === "disabled")
+    return [
+      warn("anyone on the network path can read and alter the migrated data"),
+      ...rejectIfSet([...at, "tls"], { caSecretName }, "has no effect when mode is disabled"),
+    ];
+  return [
+    ...(mode === "legacy" ? [warn("TLS 1.0, TLS 1.1 and weak keys are accepted")] : []),
+    ...validateTlsVerification(at, source),
   ];
 }
 

@@ -9,6 +9,7 @@ import { getConnectionSocket } from "../backup/archiver/source";
 import type { SqlResultRow } from "../backup/physical/mysqld";
 import { parseMariadbPosition } from "./mariadb";
 import { parseBinlogFileName, hashServerUuid, type ExternalBinlogPosition } from "./positions";
+import { buildSourceTlsOptions, explainSourceTlsError } from "./sourceTls";
 
 const CONNECT_TIMEOUT_MS = 3_000;
 const QUIT_TIMEOUT_MS = 1_000;
@@ -43,15 +44,11 @@ export class ExternalServerSession {
     endpoint: Endpoint,
     queryTimeoutMs = QUERY_TIMEOUT_MS,
   ): Promise<ExternalServerSession> {
-    const { account, verify, ca } = outside;
+    const { account } = outside;
     const read = async (name: string): Promise<string> =>
       (await readFile(join(account, name), "utf8")).replace(/\r?\n$/, "");
     const [user, password] = await Promise.all([read("username"), read("password")]);
-    const ssl = {
-      rejectUnauthorized: verify !== "none",
-      verifyIdentity: verify === "identity",
-      ...(ca !== undefined && { ca: await readFile(ca) }),
-    };
+    const ssl = await buildSourceTlsOptions(outside);
     try {
       // LOCAL_FILES is disabled so that a server cannot request files from this pod.
       const options = {
@@ -70,7 +67,9 @@ export class ExternalServerSession {
       });
       return new ExternalServerSession(endpoint, connection, queryTimeoutMs, String(versionRow?.["version"]));
     } catch (cause) {
-      const reason = getErrorMessage(cause) || String((cause as NodeJS.ErrnoException).code);
+      const reason =
+        explainSourceTlsError(cause, outside) ??
+        (getErrorMessage(cause) || String((cause as NodeJS.ErrnoException).code));
       throw new Error(`cannot connect to ${formatEndpoint(endpoint)}: ${reason}`, { cause });
     }
   }

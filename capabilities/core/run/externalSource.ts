@@ -29,7 +29,11 @@ export async function resolveExternalSource(
   source: ReplicationSourceSpec,
 ): Promise<ResolvedExternalSource | { readonly waitsFor: string }> {
   const { cluster, kube, namespace, observed } = context;
-  const { secretName = "", tls: { verify = "identity", caSecretName } = {}, databases } = source;
+  const {
+    secretName = "",
+    tls: { mode: tlsMode, verify = "identity", caSecretName } = {},
+    databases,
+  } = source;
   const users = listAccountsToMigrate(source);
   const read = (name: string) => readSecret(kube, namespace, name);
   const needed = [
@@ -50,7 +54,7 @@ export async function resolveExternalSource(
   const lowerCaseTableNames = observed.options?.["lower_case_table_names"] ?? "0";
   return {
     config: {
-      outside: { endpoints: listSourceEndpoints(source), account: ACCOUNT.folder, verify, ...ca },
+      outside: { endpoints: listSourceEndpoints(source), account: ACCOUNT.folder, tlsMode, verify, ...ca },
       destination: {
         series: getMysqlSeriesName(cluster.spec.version),
         lowerCaseTableNames,
