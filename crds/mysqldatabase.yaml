@@ -167,3 +167,5 @@ spec:
                       lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
                       observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 name: { type: string, maxLength: 64, description: Name of the database in MySQL. }
+                replicatedFrom: { type: string, maxLength: 253, description: "On a replica cluster: the source cluster, which manages the database until a promotion." }
+                counterpart: { type: string, maxLength: 317, description: "On a replica cluster: the source's MySQLDatabase, as namespace/name, from which this one takes over in a promotion." }

@@ -342,7 +342,7 @@ spec:
                     checkOnly:
                       {
                         type: boolean,
-                        description: "For a cluster with replicaOf.endpoints. If true, the operation only reports whether the cluster can be promoted.",
+                        description: "If true, the operation only reports whether the cluster can be promoted, and what would not work afterwards.",
                       }
                 rotate:
                   type: object

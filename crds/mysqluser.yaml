@@ -267,6 +267,8 @@ spec:
                       lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
                       observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 name: { type: string, maxLength: 32, description: Name of the account in MySQL. }
+                replicatedFrom: { type: string, maxLength: 253, description: "On a replica cluster: the source cluster, which manages the account until a promotion." }
+                counterpart: { type: string, maxLength: 317, description: "On a replica cluster: the source's MySQLUser, as namespace/name, from which this one takes over in a promotion." }
                 hosts:
                   type: array
                   maxItems: 32

@@ -49,6 +49,10 @@ export interface MySQLDatabaseStatus {
   readonly conditions?: readonly MySQLDatabaseStatusConditionsItem[];
   /** Name of the database in MySQL. */
   readonly name?: string;
+  /** On a replica cluster: the source cluster, which manages the database until a promotion. */
+  readonly replicatedFrom?: string;
+  /** On a replica cluster: the source's MySQLDatabase, as namespace/name, from which this one takes over in a promotion. */
+  readonly counterpart?: string;
 }
 
 /** MySQLDatabaseSpec with the schema's defaults filled in. */

@@ -52,7 +52,7 @@ export interface MySQLOperationSpecPromote {
   readonly mode?: "planned" | "forced";
   /** With mode forced, set to true to accept the loss of transactions that have not been replicated. Otherwise the operation only reports what would be lost. */
   readonly acceptDataLoss?: boolean;
-  /** For a cluster with replicaOf.endpoints. If true, the operation only reports whether the cluster can be promoted. */
+  /** If true, the operation only reports whether the cluster can be promoted, and what would not work afterwards. */
   readonly checkOnly?: boolean;
 }
 

@@ -96,6 +96,10 @@ export interface MySQLUserStatus {
   readonly conditions?: readonly MySQLUserStatusConditionsItem[];
   /** Name of the account in MySQL. */
   readonly name?: string;
+  /** On a replica cluster: the source cluster, which manages the account until a promotion. */
+  readonly replicatedFrom?: string;
+  /** On a replica cluster: the source's MySQLUser, as namespace/name, from which this one takes over in a promotion. */
+  readonly counterpart?: string;
   /** Hosts for which the account exists. */
   readonly hosts?: readonly string[];
   /** Name of the Secret with the connection details. */

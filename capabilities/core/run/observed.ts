@@ -209,6 +209,8 @@ export interface ObservedSourceCluster {
   readonly executed?: string;
   /** A `waitsFor` phrase, set while the replication link does not exist yet. */
   readonly waitsFor?: string;
+  /** The link was created a short time ago, so the primary cannot be expected to have connected to it. */
+  readonly isLinkStarting?: boolean;
 }
 
 /** The desired and actual state of one volume. */

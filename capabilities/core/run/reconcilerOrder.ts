@@ -67,7 +67,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   },
   certified: { after: ["members"], reads: ["tls", "instances"], writes: ["rotation", "certified"] },
   endpoints: { after: ["members"], reads: ["instances"], writes: ["unpublished"] },
-  declared: { after: ["members"], reads: ["applicationHost", "credentials", "instances"] },
+  declared: { after: ["members"], reads: ["applicationHost", "credentials", "instances", "site"] },
   filling: { after: ["members"], reads: ["instances"], writes: ["filling"] },
   upgradeCheck: {
     after: ["members"],
