@@ -34,6 +34,9 @@ export interface MigrationDestination {
   /** "9.7" */
   readonly series: string;
   readonly lowerCaseTableNames: string;
+  /** The values of `default_time_zone` and `sql_mode`, if the spec sets them. */
+  readonly timeZone?: string;
+  readonly sqlMode?: string;
   /** The application's account, which becomes the definer of views and stored programs. */
   readonly owner: string;
   /** Defaults to all databases. */

@@ -26,6 +26,8 @@ interface ExternalTestServerOptions {
   readonly tls?: boolean;
   /** Additional server options. */
   readonly options?: readonly string[];
+  /** Additional environment variables. */
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** Returns the server command and its path options. */
@@ -84,7 +86,7 @@ export class ExternalTestServer {
   /** Its certificate names `localhost`. MySQL opens, and upgrades, the data that `directory` already has. */
   static async start(
     series: string,
-    { directory, port, tls = true, options: additional = [] }: ExternalTestServerOptions,
+    { directory, port, tls = true, options: additional = [], env }: ExternalTestServerOptions,
   ): Promise<ExternalTestServer> {
     const authority = await createTestCa("outside CA");
     await writeCertificates(directory, await authority.issue(["localhost"]), authority.certificate);
@@ -117,7 +119,10 @@ export class ExternalTestServer {
       "--server-id=1",
       ...additional,
     ];
-    const server = new ExternalTestServer(directory, spawn(file, [...args, ...serving], { stdio: "ignore" }));
+    const server = new ExternalTestServer(
+      directory,
+      spawn(file, [...args, ...serving], { stdio: "ignore", env: { ...process.env, ...env } }),
+    );
     await waitUntil(`MySQL ${series}`, () => server.run(["DO 0"]).then(() => true));
     return server;
   }

@@ -51,13 +51,15 @@ export async function resolveExternalSource(
   const owner = decodeSecretValue(await read(resourceNames.appSecret(context.name)), "username");
   if (owner === "") return { waitsFor: `Secret ${resourceNames.appSecret(context.name)}` };
   const ca = caSecretName === undefined ? {} : { ca: `${AUTHORITY.folder}/ca.crt` };
-  const lowerCaseTableNames = observed.options?.["lower_case_table_names"] ?? "0";
+  const { options = {} } = observed;
   return {
     config: {
       outside: { endpoints: listSourceEndpoints(source), account: ACCOUNT.folder, tlsMode, verify, ...ca },
       destination: {
         series: getMysqlSeriesName(cluster.spec.version),
-        lowerCaseTableNames,
+        lowerCaseTableNames: options["lower_case_table_names"] ?? "0",
+        timeZone: options["default_time_zone"],
+        sqlMode: options["sql_mode"],
         owner,
         databases,
         users,
