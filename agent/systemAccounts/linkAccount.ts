@@ -26,6 +26,8 @@ export function buildLinkAccountStatements(login: MysqlCredentials, isActive: bo
       : [buildSetPasswordSql(login, "%"), `ALTER USER ${ACCOUNT} DISCARD OLD PASSWORD`]),
     `GRANT REPLICATION SLAVE, BACKUP_ADMIN, ${REPLICATION_PORT_PRIVILEGE}, ${PROTECTED_ACCOUNT_PRIVILEGE} ON *.* TO ${ACCOUNT}`,
     `GRANT SELECT ON porpoise.* TO ${ACCOUNT}`,
+    // The binlog gateway applies host restrictions to its clients, whose addresses MySQL cannot see.
+    `GRANT SELECT (User, Host) ON mysql.user TO ${ACCOUNT}`,
     `ALTER USER ${ACCOUNT} REQUIRE SSL ${AGENT_ACCOUNT_POLICIES}`,
   ];
 }

@@ -37,6 +37,7 @@ import { parseSegmentManifest, parseArchiveCheckpoint } from "../../workloads/ba
 import { decodeSqlFile } from "../../workloads/backup/dump/sqlText";
 import { parseTimestampMicros } from "../../workloads/backup/replay/timestamp";
 import { readBinlogTransactions } from "../../workloads/backup/replay/transactions";
+import { DumpScanner } from "../../workloads/binlogGateway/scanner";
 import { formatKeyring, parseKeyring, ensureServerKeys } from "../../lib/keyring/keys";
 import { parseSealedKeyring } from "../../lib/keyring/sealed";
 import type { RandomNumberSource } from "../kit/random";
@@ -152,6 +153,21 @@ async function checkBinlogStream(sent: Buffer): Promise<void> {
         if (one.type === undefined) passed.push(one.bytes);
         else events.push(`${one.type} ${one.event.toString("hex")}`);
     return [events, Buffer.concat(passed).toString("hex")];
+  });
+}
+
+async function checkForwardedDump(sent: Buffer): Promise<void> {
+  await assertChunkSizeIndependent(async (size) => {
+    const scanner = new DumpScanner();
+    const found: string[] = [];
+    let passed = 0;
+    for await (const chunk of splitIntoChunks(sent, size)) {
+      const { bytes, starts } = scanner.scan(chunk);
+      assert(bytes.equals(sent.subarray(passed, passed + bytes.length)), "the bytes were changed");
+      for (const { offset, gtid } of starts) found.push(`${passed + offset} ${gtid}`);
+      passed += bytes.length;
+    }
+    return [found, passed];
   });
 }
 
@@ -271,6 +287,11 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     name: "sent-logs",
     generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS),
     read: checkBinlogStream,
+  },
+  {
+    name: "forwarded-logs",
+    generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS),
+    read: checkForwardedDump,
   },
   {
     name: "encrypted-logs",

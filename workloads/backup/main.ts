@@ -2,8 +2,8 @@
  * Entry point of the backup bundle.
  *
  * Jobs run `backup.js COMMAND CONFIG`, where COMMAND is backup, snapshot, dump, restore, databases, exchange,
- * init, move-in, clone, adopt, list or delete. The commands `archive` (the binary log archiver) and `link`
- * (the replication link) run until they are terminated.
+ * init, move-in, clone, adopt, list or delete. The commands `archive` (the binary log archiver), `link`
+ * (the replication link) and `binlog-gateway` run until they are terminated.
  *
  * CONFIG is a JSON file written by the controller (see api/wire/), or `-` for standard input. The result or
  * the error is written as JSON to the termination message, and the exit code is 0 or 1.
@@ -11,6 +11,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { ARCHIVE_ANNOTATION, type ArchiveState } from "../../api/wire/archiveState";
 import type { ArchiverConfig } from "../../api/wire/archive";
+import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
 import type { CloneJobConfig } from "../../api/wire/clone";
 import type { ReplicationLinkConfig } from "../../api/wire/link";
 import type { MigrationJobConfig } from "../../api/wire/externalServer";
@@ -40,6 +41,7 @@ import { JobProgressReporter, createPodAnnotationWriter } from "./physical/progr
 import { restorePhysicalBackup } from "./physical/restore";
 import { verifySnapshotBackup } from "./physical/snapshot";
 import { takeLogicalBackup } from "./dump/dump";
+import { runBinlogGateway } from "../binlogGateway/gateway";
 import { runReplicationLink } from "../link/link";
 import { copyExternalServer } from "../migration/initialCopy";
 import { initialiseFromSql } from "./dump/init";
@@ -145,13 +147,17 @@ const STANDALONE_COMMANDS = {
   exchange: (config: DatabaseSwapConfig, { signal }: CommandDependencies) =>
     runDatabaseSwapStep(config, signal),
   archive: (config: ArchiverConfig, { signal }: CommandDependencies) => archive(config, signal),
+  async "binlog-gateway"(config: BinlogGatewayConfig, { signal }: CommandDependencies): Promise<object> {
+    await runBinlogGateway(config, { signal, log });
+    return {};
+  },
   async link(config: ReplicationLinkConfig, { signal }: CommandDependencies): Promise<object> {
     await runReplicationLink(config, { signal, log });
     return {};
   },
 } as const;
 
-const COMMANDS_WITHOUT_PROGRESS: readonly string[] = ["exchange", "archive", "link"];
+const COMMANDS_WITHOUT_PROGRESS: readonly string[] = ["exchange", "archive", "link", "binlog-gateway"];
 
 type Commands<Has> = Readonly<Record<string, (config: never, dependencies: Has) => Promise<object>>>;
 

@@ -23,6 +23,7 @@ import {
   parseLoginUsername,
   isTlsRequest,
 } from "./packets";
+import { readSocketBytes } from "./readSocketBytes";
 import { answerHandshakeQuery, type EmulatedMysqlServer } from "./statements";
 
 /** MySQL's error number for a failed login. */
@@ -151,41 +152,9 @@ function parseDumpGtidSet(payload: Buffer): GtidSet {
 
 /** A packet of MAX_PACKET_BYTES continues in the next one, and no replica sends that much. */
 async function readPacket(socket: Socket, maxBytes = MAX_PACKET_BYTES - 1): Promise<Packet> {
-  const head = await readBytes(socket, 4);
+  const head = await readSocketBytes(socket, 4, READ_TIMEOUT_MS);
   const length = head.readUIntLE(0, 3);
   if (length === 0 || length > maxBytes)
     throw new Error("the client sent a MySQL packet with an invalid length");
-  return { number: head.readUInt8(3), payload: await readBytes(socket, length) };
-}
-
-/** Takes partial data out of the stream: otherwise "readable" fires again at once and starves the event loop. */
-async function readBytes(socket: Socket, count: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for (let left = count; left > 0;) {
-    const chunk = socket.read(Math.min(left, socket.readableLength)) as Buffer | null;
-    if (chunk !== null) {
-      chunks.push(chunk);
-      left -= chunk.length;
-    } else if (socket.readableEnded || socket.destroyed) throw new Error("the client disconnected");
-    else await waitForData(socket);
-  }
-  return Buffer.concat(chunks);
-}
-
-/** Resolves when data arrives or the connection closes. @throws Error on timeout. */
-function waitForData(socket: Socket): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const events = ["readable", "end", "close"] as const;
-    const end = (settle: () => void) => (): void => {
-      clearTimeout(timer);
-      for (const event of events) socket.off(event, onEvent);
-      settle();
-    };
-    const onEvent = end(resolve);
-    const timer = setTimeout(
-      end(() => reject(new Error("timed out waiting for the client to send data"))),
-      READ_TIMEOUT_MS,
-    );
-    for (const event of events) socket.on(event, onEvent);
-  });
+  return { number: head.readUInt8(3), payload: await readSocketBytes(socket, length, READ_TIMEOUT_MS) };
 }

@@ -1,0 +1,94 @@
+/** Forwards a client's login to the primary. MySQL checks the password, and the gateway the client's address. */
+import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
+import { connectToBinlogSource, type BinlogSourceEndpoint } from "../backup/archiver/source";
+import { isTlsRequest, parseLoginUsername } from "../link/packets";
+import { isUsernameAllowed, matchesAccountHost, selectsSameAccount, splitAccountName } from "./accounts";
+import type { PacketChannel } from "./channel";
+import { GatewayRefusal, RESPONSE, restrictClientHandshake, restrictServerGreeting } from "./protocol";
+import { acceptClientTls, readServerTlsFiles, startPrimaryTls } from "./tls";
+
+export interface GatewaySession {
+  readonly config: BinlogGatewayConfig;
+  readonly client: PacketChannel;
+  readonly clientAddress: string;
+  readonly primary: PacketChannel;
+  /** Aborted when the session ends. */
+  readonly signal: AbortSignal;
+}
+
+/** Short, because the primary may have to be found among members of which one is unreachable. */
+const CONTROL_CONNECT_MS = 3_000;
+
+export const getControlEndpoint = ({ control }: BinlogGatewayConfig): BinlogSourceEndpoint => ({
+  ...control,
+  connectMs: CONTROL_CONNECT_MS,
+});
+
+/** The only packet of an authentication exchange that the client does not answer. */
+const FAST_AUTHENTICATION_SUCCESS = Buffer.of(0x01, 0x03);
+
+/** Returns the user name, or undefined if MySQL rejected the client. */
+export async function forwardLogin(session: GatewaySession): Promise<string | undefined> {
+  const { client, primary } = session;
+  const greeting = await primary.read();
+  if (greeting[0] === RESPONSE.error) return void (await client.write(greeting));
+  await client.write(restrictServerGreeting(greeting));
+  const login = await readLoginPacket(session);
+  const user = parseLoginUsername(login);
+  // This comes first, so that a client outside an account's hosts can neither test passwords nor lock it.
+  await checkAccount(session, user);
+  await primary.write(login);
+  for (;;) {
+    const response = await primary.read();
+    if (response[0] === RESPONSE.ok) await checkSession(session, user);
+    await client.write(response);
+    if (response[0] === RESPONSE.ok) return user;
+    if (response[0] === RESPONSE.error) return undefined;
+    if (!response.equals(FAST_AUTHENTICATION_SUCCESS)) await primary.write(await client.read());
+  }
+}
+
+/** A client without TLS reaches MySQL without TLS, where `tls.required` and REQUIRE SSL reject it. */
+async function readLoginPacket({ client, primary, config, signal }: GatewaySession): Promise<Buffer> {
+  const first = restrictClientHandshake(await client.read());
+  if (!isTlsRequest(first)) return first;
+  const files = await readServerTlsFiles(config.serverTls);
+  const clientTls = await acceptClientTls(client, files, signal);
+  const login = restrictClientHandshake(await client.read());
+  await primary.write(first);
+  await startPrimaryTls(primary, files, clientTls);
+  return login;
+}
+
+async function checkAccount({ config, clientAddress }: GatewaySession, user: string): Promise<void> {
+  if (!isUsernameAllowed(user, config.internalUsers))
+    throw new GatewayRefusal(
+      "accessDenied",
+      "Access denied: root and Porpoise's own accounts cannot use the binlog Service. Use a MySQLUser with the cdc preset.",
+    );
+  const control = await connectToBinlogSource(getControlEndpoint(config));
+  const rows = await control
+    .queryRows(
+      `SELECT Host host, USER() gateway FROM mysql.user WHERE HEX(User) IN ('', HEX(x'${Buffer.from(user).toString("hex")}'))`,
+    )
+    .finally(() => control.close());
+  const hosts = rows.map(({ host }) => String(host));
+  const gateway = splitAccountName(String(rows[0]?.["gateway"] ?? ""));
+  if (!selectsSameAccount(hosts, clientAddress, gateway.host)) throw refuseAddress(user, clientAddress);
+}
+
+/** Checks the account that MySQL really selected, for example by a host name, and that it is the primary. */
+async function checkSession({ primary, clientAddress }: GatewaySession, user: string): Promise<void> {
+  const [account = "", isReplica] = await primary.evaluate(["CURRENT_USER()", "@@global.super_read_only"]);
+  const selected = splitAccountName(account);
+  if (selected.user !== user || !matchesAccountHost(selected.host, clientAddress))
+    throw refuseAddress(user, clientAddress);
+  // A replica can have applied transactions that no quorum has, and a snapshot would contain them.
+  if (isReplica !== "0") throw new Error("the server is no longer the primary");
+}
+
+const refuseAddress = (user: string, address: string): GatewayRefusal =>
+  new GatewayRefusal(
+    "accessDenied",
+    `Access denied for user ${JSON.stringify(user)} from ${address}: the account's host must match both the client and the binlog Service's pods.`,
+  );
