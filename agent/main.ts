@@ -63,6 +63,7 @@ import {
 } from "./publish";
 import { preserveDiscardedLogKeys } from "./dataSwap/discardedLogKeys";
 import { finishPendingDataSwap } from "./dataSwap/swap";
+import { keepProgramCodeResident } from "./residentCode";
 import { watchEventLoopStalls } from "./stalls";
 import { StatementCostHistory } from "./statements/history";
 import { isDiskFullError } from "./store/diskFull";
@@ -156,6 +157,7 @@ async function main(): Promise<void> {
     },
   });
   watchEventLoopStalls(log);
+  void keepProgramCodeResident();
   if (!env.dataless) watchLogs(env, { mysql, intents, log });
   const { topology } = agent;
   if (!env.dataless)
