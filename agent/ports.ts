@@ -2,6 +2,8 @@
  * Interfaces for the runner's dependencies other than mysqld. The rest of the agent implements them, and
  * tests use fakes.
  */
+import { createCpuStarvationDetector } from "./cpuStarvation";
+import { readRunQueueMs } from "./stalls";
 import type {
   DurableRaftState,
   RaftEvent,
@@ -52,6 +54,8 @@ export interface ClockPort {
   now(): number;
   /** Returns a random number in [0, 1). */
   chance(): number;
+  /** Checks whether the process has recently waited a long time for a CPU. */
+  isCpuStarved?(now: number): boolean;
   /** Calls `callback` after `ms`. Returns a function that cancels the timer. */
   after(ms: number, callback: () => void): () => void;
 }
@@ -59,6 +63,7 @@ export interface ClockPort {
 export const systemClock: ClockPort = {
   now: () => performance.now(),
   chance: () => Math.random(),
+  isCpuStarved: createCpuStarvationDetector(readRunQueueMs),
   after(ms, callback) {
     const timer = setTimeout(callback, ms);
     return () => clearTimeout(timer);

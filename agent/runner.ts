@@ -150,7 +150,8 @@ class RaftEventLoop implements RaftRunner {
     this.workingSince = now;
     watch?.event(event);
     const before = this.state;
-    const [after, actions] = core.step(before, event, { now, chance: clock.chance() });
+    const input = { now, chance: clock.chance(), isCpuStarved: clock.isCpuStarved?.(now) === true };
+    const [after, actions] = core.step(before, event, input);
     this.state = after;
     if (after.durable.term > before.durable.term) mysql.supersede(after.durable.term);
     this.recordTransition(before, after, now);

@@ -46,12 +46,14 @@ function readProcessTimes(): ProcessTimes {
     at: performance.now(),
     user: userCPUTime / 1_000,
     system: systemCPUTime / 1_000,
-    // The second field is the run queue time in nanoseconds (Documentation/scheduler/sched-stats.rst).
-    queued: Number(readSchedstat().split(" ")[1] ?? 0) / 1e6,
+    queued: readRunQueueMs(),
     majorFaults: majorPageFault,
     blockIo: parseBlockIoMs(readStat()),
   };
 }
+
+/** The second field is the run queue time in nanoseconds (Documentation/scheduler/sched-stats.rst). */
+export const readRunQueueMs = (): number => Number(readSchedstat().split(" ")[1] ?? 0) / 1e6;
 
 const CLOCK_TICK_MS = 10;
 

@@ -11,6 +11,8 @@ export interface RaftStepInput {
   readonly now: number;
   /** A random number in [0, 1). */
   readonly chance: number;
+  /** The agent has recently waited a long time for a CPU. */
+  readonly isCpuStarved?: boolean;
 }
 
 /** The results of mysqld actions. `term` is the term that the action was started with. */

@@ -292,6 +292,26 @@ describe("heartbeats report whether too few voters remain to replace the leader"
     ).toMatchObject({ needed });
   });
 
+  test.each([
+    { instances: 3, isCpuStarved: true, needed: false },
+    { instances: 5, isCpuStarved: false, needed: false },
+    { instances: 5, isCpuStarved: true, needed: true },
+  ])(
+    "3 of $instances voters, CPU starvation $isCpuStarved: $needed",
+    ({ instances, isCpuStarved, needed }) => {
+      const peers = { [MEMBER_B]: samplePeerState(MEMBER_B), [MEMBER_C]: samplePeerState(MEMBER_C) };
+      const names = [MEMBER_A, MEMBER_B, MEMBER_C, "new-3", "new-4"].map((id) => id.split(".")[0]);
+      const members = names.slice(0, instances).map((name) => ({ name, role: "voter" }));
+      const state = {
+        ...sampleLeaderState({ peers }),
+        intent: { clusterId: RAFT_CLUSTER_ID, members, initialised: true },
+        deadlines: { heartbeat: SAMPLE_NOW_MS },
+      };
+      const [, actions] = step(state, { type: "timer" }, { ...RAFT_STEP_INPUT, isCpuStarved });
+      expect(listSentMessages(actions)[0]).toMatchObject({ needed });
+    },
+  );
+
   test("a new leader counts voters that have not replied yet, but not those that cannot vote", () => {
     const fresh = (peers: LeaderRole["peers"]): unknown =>
       listSentMessages(

@@ -47,7 +47,7 @@ export function sendHeartbeats(state: RaftState, input: RaftStepInput): RaftStep
     role: { ...role, round, rounds, silence, uuids: trackServerUuidRound(state, role, round) },
     deadlines: { ...state.deadlines, heartbeat: input.now + heartbeatIntervalMs(role, state) },
   };
-  const body = buildHeartbeat(next, round, input.now);
+  const body = buildHeartbeat(next, round, input);
   const message = addMessageEnvelope(next, body);
   const withoutUuids = addMessageEnvelope(next, { ...body, knownUuids: [] });
   const known = listHeartbeatRecipients(next);
@@ -88,7 +88,7 @@ function listInstancesWithoutId(
 function buildHeartbeat(
   state: RaftState,
   round: number,
-  now: number,
+  { now, isCpuStarved = false }: RaftStepInput,
 ): Omit<HeartbeatMessage, "clusterId" | "from"> {
   const { durable, serverUuid } = state;
   const role = state.role as LeaderRole;
@@ -106,7 +106,7 @@ function buildHeartbeat(
     knownUuids: listKnownServerUuids(state),
     donor: selectDonor(state, role, now),
     addresses: collectAddresses(state, role, now),
-    needed: isLeaderIrreplaceable(state, role, now),
+    needed: isLeaderIrreplaceable(state, role, now) || (isCpuStarved && isScaling(state, role)),
     silent: role.silence?.members.length ? role.silence.members : undefined,
     held: now - (state.observedAt ?? -Infinity) < MAX_OBSERVATION_AGE_MS ? state.received : undefined,
     turn: role.turn,
@@ -125,6 +125,15 @@ function isLeaderIrreplaceable(state: RaftState, { electedAt, peers }: LeaderRol
     return peer === undefined ? isFresh : peer.canVote && isMemberResponsive(state, id, now);
   });
   return available.length < computeElectionQuorum(listVoters(state).length);
+}
+
+/**
+ * Checks whether voters are being added or removed. That brings bursts of work, and on a node that is short
+ * of CPU a single burst can outlast the lease before the followers have seen any late heartbeat (ADR 0060).
+ */
+function isScaling(state: RaftState, { change }: LeaderRole): boolean {
+  const intended = state.intent?.members.filter(({ role }) => role === "voter" || role === "witness");
+  return change !== undefined || (intended !== undefined && intended.length !== listVoters(state).length);
 }
 
 /**

@@ -77,8 +77,8 @@ export function updateHeartbeatHistory(
 }
 
 /**
- * Returns 1, 2 or 4. The maximum applies if no other member could be elected without this leader: an election
- * would only interrupt writers, and a machine is at its slowest while a pod is starting.
+ * Returns 1, 2 or 4. The maximum applies if the leader asks for it, because an election would only interrupt
+ * writers (protocol.md, Lease).
  */
 export function getElectionTimeoutMultiplier(
   { heartbeats, role }: Pick<RaftState, "heartbeats" | "role">,

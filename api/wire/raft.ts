@@ -172,7 +172,10 @@ export const RAFT_MESSAGE_SCHEMAS = {
      * until one stands for election, and DNS may learn the new address of a restarted pod half a minute late.
      */
     addresses: mapSchema(stringSchema),
-    /** Without this leader, too few members would be left to elect another. */
+    /**
+     * The leader asks for the longest promise: too few members would be left to elect another, or it is short
+     * of CPU while the cluster is being scaled.
+     */
     needed: booleanSchema,
     /** The voters with data that must not acknowledge this leader's commits (agent/raft/zones.ts). */
     silent: maybe(members),

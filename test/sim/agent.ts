@@ -18,6 +18,9 @@ import type { SimulatedClock } from "./clock";
 import { SimulatedMysqldPort, type SimulatedMysqldPortHost } from "./port";
 import type { SeededRandom } from "./random";
 
+/** An agent reports CPU starvation for this long after a stall, as agent/cpuStarvation.ts would. */
+const STARVED_AFTER_STALL_MS = 10_000;
+
 export interface RaftCore {
   step(state: RaftState, event: RaftEvent, input: RaftStepInput): RaftStepResult;
   getNextTimerDeadline(state: RaftState): number | undefined;
@@ -136,7 +139,11 @@ export class SimulatedAgent {
 
   private step(event: RaftEvent): void {
     const before = this.state;
-    const input: RaftStepInput = { now: this.localNow, chance: this.host.random.next() };
+    const input: RaftStepInput = {
+      now: this.localNow,
+      chance: this.host.random.next(),
+      isCpuStarved: this.host.stalledUntil() > Math.max(0, this.host.clock.now - STARVED_AFTER_STALL_MS),
+    };
     const step = this.host.core.step(before, event, input);
     this.storedBeforeStep = before.durable;
     this.state = step[0];
