@@ -55,6 +55,7 @@ export function createFencedAgentApi({
     example: async () => refused,
     accounts: () => ({ isComplete: false, users: [], databases: [] }),
     putAccounts: () => refused,
+    inspectAccounts: () => Promise.resolve(refused),
     putPasswords: () => refused,
   };
 }

@@ -1,5 +1,6 @@
 /** Parses a request about accounts and checks that it is addressed to this cluster. */
 import { parseWireMessage, type InferMessage } from "../../api/wire/schema";
+import type { ACCOUNTS_INSPECTION_REQUEST_SCHEMA } from "../../api/wire/accountsInspection";
 import type { PASSWORDS_REQUEST_SCHEMA } from "../../api/wire/passwords";
 import type { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
 
@@ -10,7 +11,10 @@ export interface AccountsRequestRejection {
 
 /** `clusterId` is the ID of this member's cluster, or undefined if the member does not know it yet. */
 export function parseAccountsRequest<
-  Schema extends typeof PASSWORDS_REQUEST_SCHEMA | typeof DESIRED_ACCOUNTS_SCHEMA,
+  Schema extends
+    | typeof PASSWORDS_REQUEST_SCHEMA
+    | typeof DESIRED_ACCOUNTS_SCHEMA
+    | typeof ACCOUNTS_INSPECTION_REQUEST_SCHEMA,
 >(
   schema: Schema,
   body: unknown,

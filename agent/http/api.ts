@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { getErrorMessage } from "../../lib/errorMessage";
+import { ACCOUNTS_INSPECTION_REQUEST_SCHEMA } from "../../api/wire/accountsInspection";
 import { PASSWORDS_REQUEST_SCHEMA } from "../../api/wire/passwords";
 import { parseWireMessage } from "../../api/wire/schema";
 import { WRITER_ROLE_REQUEST_SCHEMA } from "../../api/wire/site";
@@ -163,6 +164,16 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
       if ("reason" in request) return request;
       const reason = dependencies.mysql.declare(request);
       return reason === undefined ? dependencies.mysql.declared() : { status: 409, reason };
+    },
+    async inspectAccounts(body) {
+      const request = parseAccountsRequest(
+        ACCOUNTS_INSPECTION_REQUEST_SCHEMA,
+        body,
+        intents.current()?.clusterId,
+      );
+      return "reason" in request
+        ? request
+        : dependencies.mysql.inspectAccounts(request).catch(toConflictResponse);
     },
     putPasswords(body) {
       const request = parseAccountsRequest(PASSWORDS_REQUEST_SCHEMA, body, intents.current()?.clusterId);

@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import express, { type Express, type NextFunction, type Request, type Response } from "express";
+import type { AccountsInspection } from "../../api/wire/accountsInspection";
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { PasswordsResponse } from "../../api/wire/passwords";
 import type { IntentResponse } from "../../api/wire/intent";
@@ -66,6 +67,9 @@ export interface AgentApi {
   example(digest: string): Promise<StatementExample | ErrorResponse>;
   accounts(): AccountsReport;
   putAccounts(body: unknown): AccountsReport | AccountsRequestRejection;
+  inspectAccounts(
+    body: unknown,
+  ): Promise<AccountsInspection | { readonly status: number; readonly reason: string }>;
   putPasswords(body: unknown): PasswordsResponse | AccountsRequestRejection;
 }
 
@@ -136,6 +140,13 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
   app.put("/v1/accounts", express.json({ limit: MAX_ACCOUNTS_SIZE }), (request, response) => {
     send(response, api.putAccounts(request.body));
   });
+  app.post(
+    "/v1/accounts/inspection",
+    express.json({ limit: MAX_ACCOUNTS_SIZE }),
+    async (request, response) => {
+      send(response, await api.inspectAccounts(request.body));
+    },
+  );
   app.use(express.json({ limit: MAX_BODY_SIZE }));
   app.post("/v1/passwords", (request, response) => send(response, api.putPasswords(request.body)));
   app.get("/v1/status", (_request, response) => void response.json(api.status()));

@@ -1,4 +1,5 @@
 /** The interfaces through which the agent uses a member's mysqld outside the Raft core. */
+import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { SourceClusterIntent, WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import type { DesiredAccounts } from "../../api/wire/users";
@@ -93,6 +94,7 @@ export interface DeclaredAccountsPort {
   /** Enforces them while this member is the primary. Returns the reason if the request is rejected. */
   declare(wanted: DesiredAccounts): string | undefined;
   declared(): AccountsReport;
+  inspectAccounts(request: AccountsInspectionRequest): Promise<AccountsInspection>;
 }
 
 /** Everything that the agent needs from a member's mysqld, in any topology. */

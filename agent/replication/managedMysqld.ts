@@ -4,6 +4,7 @@
  */
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { getErrorMessage } from "../../lib/errorMessage";
+import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import type { DesiredAccounts } from "../../api/wire/users";
@@ -199,6 +200,10 @@ export abstract class ManagedMysqld implements MemberMysqld {
 
   declared(): AccountsReport {
     return this.accounts.current();
+  }
+
+  inspectAccounts(request: AccountsInspectionRequest): Promise<AccountsInspection> {
+    return this.accounts.inspect(request);
   }
 
   setRootAccess({ remote }: { readonly remote: boolean }): void {

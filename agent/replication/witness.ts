@@ -39,6 +39,7 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
     snapshot: () => ({}),
     applyOnlineConfig: () => undefined,
     declare: () => "a witness has no mysqld",
+    inspectAccounts: () => Promise.reject(new Error("a witness has no accounts")),
     declared: () => ({ isComplete: false, users: [], databases: [] }),
     addPasswords: () => 0,
     tables: { runBatch: () => Promise.reject(new Error("a witness has no tables")) },

@@ -10,6 +10,7 @@ import type { DeclaredStateChange } from "./change";
 import {
   quoteAccountName,
   ACCOUNT_OWNER_ATTRIBUTE,
+  SEALED_LOGIN_ATTRIBUTE,
   type MysqlAccountState,
   type ExistingMysqlAccount,
 } from "./mysqlAccounts";
@@ -19,7 +20,10 @@ const buildIdentifiedClause = (hash: string): string =>
   `IDENTIFIED WITH caching_sha2_password AS ${escape(hash)}`;
 
 /** Covers every property except the password, privileges and roles. */
-function buildOptionClauses({ tls, limits, locked, terms }: MysqlAccountState, owner: string): string {
+function buildOptionClauses(
+  { tls, limits, locked, terms, sealedLogin }: MysqlAccountState,
+  owner: string,
+): string {
   const require = { "": "NONE", ANY: "SSL", X509: "X509" }[tls] ?? `SUBJECT ${escape(tls)}`;
   return [
     `REQUIRE ${require}`,
@@ -27,7 +31,7 @@ function buildOptionClauses({ tls, limits, locked, terms }: MysqlAccountState, o
     `MAX_CONNECTIONS_PER_HOUR ${limits.connectionsPerHour} MAX_USER_CONNECTIONS ${limits.connections}`,
     buildPasswordOptionsClause(terms),
     `ACCOUNT ${locked ? "LOCK" : "UNLOCK"}`,
-    `ATTRIBUTE ${escape(JSON.stringify({ [ACCOUNT_OWNER_ATTRIBUTE]: owner }))}`,
+    `ATTRIBUTE ${escape(JSON.stringify({ [ACCOUNT_OWNER_ATTRIBUTE]: owner, [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }))}`,
   ].join(" ");
 }
 
@@ -62,9 +66,26 @@ export function planAccountUpdate(
             what: `account options of ${account} updated`,
           },
         ]),
+    ...planSealedLogin(account, desired, actual),
     ...planGrants(account, desired, actual),
     ...planRevocations(account, desired, actual),
     ...planRoleChanges(account, desired, actual),
+  ];
+}
+
+/** A statement of its own, because the other options reset the account's failed logins and hourly limits. */
+function planSealedLogin(
+  account: string,
+  { sealedLogin }: MysqlAccountState,
+  actual: MysqlAccountState,
+): DeclaredStateChange[] {
+  if (sealedLogin === undefined || sealedLogin === actual.sealedLogin) return [];
+  const attribute = escape(JSON.stringify({ [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }));
+  return [
+    {
+      sql: `ALTER USER ${account} ATTRIBUTE ${attribute}`,
+      what: `login of ${account} stored for replica clusters`,
+    },
   ];
 }
 

@@ -36,6 +36,7 @@ export function buildDesiredAccounts(
     terms: buildUserPasswordOptions(user, policy),
     roles,
     defaultRoles: roles,
+    sealedLogin: user.sealedLogin,
   }));
 }
 

@@ -30,7 +30,7 @@ import { planPasswordPolicyChanges, SELECT_UNDECLARED_ACCOUNTS_SQL } from "./pas
 const QUERY_TIMEOUT_MS = 30_000;
 const READ_DATABASE_NAMES =
   "SELECT schema_name name FROM information_schema.schemata WHERE schema_name <> 'information_schema'";
-const NO_SUCH_TABLE = 1146;
+export const NO_SUCH_TABLE = 1146;
 
 type KeyedPlan = DeclaredResourcePlan & { readonly key: string };
 
@@ -128,7 +128,7 @@ interface ExistingUsers extends Pick<UserPlanContext, "accounts" | "literal"> {
   readonly others: readonly SqlRow[];
 }
 
-async function readUsers(
+export async function readUsers(
   session: MysqlSession,
   users: readonly { readonly name: string }[],
   withOthers = false,
@@ -172,7 +172,7 @@ async function planUsers(
   return decided;
 }
 
-async function readDatabaseNames(session: MysqlSession): Promise<readonly string[]> {
+export async function readDatabaseNames(session: MysqlSession): Promise<readonly string[]> {
   const rows = await session.query(READ_DATABASE_NAMES, QUERY_TIMEOUT_MS);
   return rows.map(({ name }) => String(name));
 }
@@ -196,7 +196,7 @@ const findSecretAccount = (
 ): MysqlCredentials | undefined => [root, app].find((account) => account?.username === name);
 
 /** Reserves the names of Porpoise's system accounts and of the accounts in the cluster's Secrets. */
-function createReservedNameCheck(secrets: AccountSecrets): (name: string) => string | undefined {
+export function createReservedNameCheck(secrets: AccountSecrets): (name: string) => string | undefined {
   const own = listAgentUsernames(secrets).map((name) => name.toLowerCase());
   return (name) => {
     if (isReservedAccount(name) || own.includes(name.toLowerCase()))

@@ -24,6 +24,8 @@ export interface MysqlAccountState extends ResolvedPrivileges {
   readonly roles: ReadonlySet<string>;
   /** The roles that are activated at login. */
   readonly defaultRoles: ReadonlySet<string>;
+  /** Only the controller can decrypt this. */
+  readonly sealedLogin?: string;
 }
 
 export interface ExistingMysqlAccount extends MysqlAccountState {
@@ -43,6 +45,7 @@ export interface RoutineGrant {
 export const quoteAccountName = (user: string, host: string): string => `${escape(user)}@${escape(host)}`;
 
 export const ACCOUNT_OWNER_ATTRIBUTE = "porpoise";
+export const SEALED_LOGIN_ATTRIBUTE = "porpoise_login";
 
 /** Selects all accounts with these user names, for any host. `names` must not be empty. */
 export function buildSelectGrantTablesSql(names: readonly string[]): readonly string[] {
@@ -130,6 +133,7 @@ function parseUserRow(
 ): Omit<ExistingMysqlAccount, keyof ResolvedPrivileges | "roles" | "defaultRoles" | "routines"> {
   const { additional_password: second, metadata } = parseUserAttributes(row["User_attributes"]);
   const owner = metadata?.[ACCOUNT_OWNER_ATTRIBUTE];
+  const sealedLogin = metadata?.[SEALED_LOGIN_ATTRIBUTE];
   const hash = row["plugin"] === PLUGIN ? text(row, "authentication_string") : "";
   return {
     user: text(row, "User"),
@@ -146,6 +150,7 @@ function parseUserRow(
     locked: row["account_locked"] === "Y",
     terms: parsePasswordOptions(row),
     ...(typeof owner === "string" && { owner }),
+    ...(typeof sealedLogin === "string" && { sealedLogin }),
   };
 }
 

@@ -4,6 +4,7 @@
  */
 import { escape } from "mysql2";
 import { getErrorMessage } from "../../lib/errorMessage";
+import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
 import type { AccountsReport, DeclaredObjectState } from "../../api/wire/accountsReport";
 import type { DesiredAccounts } from "../../api/wire/users";
 import type { LeadershipEpoch } from "../topology/member";
@@ -13,6 +14,7 @@ import type { MysqldServer } from "../mysqld/server";
 import { getMysqlErrorNumber, killMysqlConnection, type MysqlSession } from "../mysqld/session";
 import type { DeclaredResourcePlan } from "./decide";
 import { detectAccountDrift, type AccountDrift } from "./detectDrift";
+import { inspectDeclaredAccounts } from "./inspect";
 import { createPasswordLengthEnforcer } from "./passwordLength";
 import { buildDeclaredResourceState, retainUnchangedResourceStates } from "./report";
 
@@ -73,6 +75,13 @@ export class DeclaredAccountsReconciler {
   current(): AccountsReport {
     this.resetIfTermEnded();
     return this.report;
+  }
+
+  async inspect(request: AccountsInspectionRequest): Promise<AccountsInspection> {
+    // The term outlasts a switchover between sites, and an old declaration must not apply after a failback.
+    this.resetIfTermEnded();
+    const isWritable = this.openTerm() !== undefined;
+    return { isWritable, ...(await inspectDeclaredAccounts(this.server, request)) };
   }
 
   private resetIfTermEnded(): void {

@@ -12,7 +12,7 @@ import {
 } from "./schema";
 
 /** Recognises a stored `caching_sha2_password` hash. */
-const isHash = (value: unknown): boolean =>
+export const isPasswordHash = (value: unknown): boolean =>
   typeof value === "string" && /^\$A\$005\$[./A-Za-z0-9]{63}$/.test(value);
 
 const MAX_HASHES = 2;
@@ -20,7 +20,10 @@ const MAX_HASHES = 2;
 export const passwordHashesSchema = (minCount: number) =>
   secretSchema<string[]>(
     (value) =>
-      Array.isArray(value) && value.length >= minCount && value.length <= MAX_HASHES && value.every(isHash),
+      Array.isArray(value) &&
+      value.length >= minCount &&
+      value.length <= MAX_HASHES &&
+      value.every(isPasswordHash),
     `${minCount} to ${MAX_HASHES} password hashes`,
   );
 
@@ -32,7 +35,7 @@ export const PASSWORDS_REQUEST_SCHEMA = objectSchema({
     (value) =>
       typeof value === "object" &&
       value !== null &&
-      Object.entries(value).every(([hash, password]) => isHash(hash) && typeof password === "string"),
+      Object.entries(value).every(([hash, password]) => isPasswordHash(hash) && typeof password === "string"),
     "a map from hashes to passwords",
   ),
 });

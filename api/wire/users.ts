@@ -36,7 +36,7 @@ const DESIRED_LOGIN = objectSchema({
 export type DesiredLogin = InferMessage<typeof DESIRED_LOGIN>;
 
 /** The policy applies to declared users and to accounts created directly in MySQL. */
-const PASSWORD_POLICY = objectSchema({
+export const PASSWORD_POLICY = objectSchema({
   minLength: maybe(countSchema),
   history: maybe(countSchema),
   reuseDays: maybe(countSchema),
@@ -55,6 +55,8 @@ const OWNED_OBJECT = {
   present: booleanSchema,
   /** Whether to take over an existing account or database. */
   adopt: booleanSchema,
+  /** After a promotion: the resource at the other site from which this one inherits. */
+  counterpart: maybe(nameSchema),
 };
 
 const preset = enumSchema("readOnly", "readWrite", "owner", "monitor", "cdc", "admin");
@@ -78,29 +80,33 @@ const ACCOUNT_LIMITS = objectSchema({
 });
 export type AccountLimits = InferMessage<typeof ACCOUNT_LIMITS>;
 
+export const USER_DECLARATION = objectSchema({
+  ...OWNED_OBJECT,
+  hosts: pipe(
+    listSchema(nameSchema),
+    check((hosts) => hosts.length > 0, "must list at least one host"),
+  ),
+  /** The stored hashes of the password and of an optional secondary password. */
+  hashes: passwordHashesSchema(0),
+  require: enumSchema("none", "ssl", "x509"),
+  /**
+   * With x509: the required certificate subject, "/CN=…". By default any certificate from the cluster's CA
+   * is accepted.
+   */
+  subject: maybe(patternSchema(/^\/CN=[A-Za-z0-9_.$-]+$/, "a subject such as /CN=name")),
+  /** The password is not rotated automatically, so the policy's lifetime applies. */
+  expires: trueOrAbsentSchema,
+  grants: listSchema(DESIRED_GRANT),
+  /** Role names, all with host %. */
+  roles: listSchema(nameSchema),
+  limits: ACCOUNT_LIMITS,
+  locked: booleanSchema,
+  /** The encrypted login for replica clusters (docs/adr/0058). If absent, the stored one is kept. */
+  sealedLogin: maybe(nameSchema),
+});
+
 const DESIRED_USER = pipe(
-  objectSchema({
-    ...OWNED_OBJECT,
-    hosts: pipe(
-      listSchema(nameSchema),
-      check((hosts) => hosts.length > 0, "must list at least one host"),
-    ),
-    /** The stored hashes of the password and of an optional secondary password. */
-    hashes: passwordHashesSchema(0),
-    require: enumSchema("none", "ssl", "x509"),
-    /**
-     * With x509: the required certificate subject, "/CN=…". By default any certificate from the cluster's CA
-     * is accepted.
-     */
-    subject: maybe(patternSchema(/^\/CN=[A-Za-z0-9_.$-]+$/, "a subject such as /CN=name")),
-    /** The password is not rotated automatically, so the policy's lifetime applies. */
-    expires: trueOrAbsentSchema,
-    grants: listSchema(DESIRED_GRANT),
-    /** Role names, all with host %. */
-    roles: listSchema(nameSchema),
-    limits: ACCOUNT_LIMITS,
-    locked: booleanSchema,
-  }),
+  USER_DECLARATION,
   check(
     ({ present, hashes: known }) => !present || known.length > 0,
     ({ input }) => `(${input.owner}) has no password`,
@@ -108,7 +114,7 @@ const DESIRED_USER = pipe(
 );
 export type DesiredUser = InferMessage<typeof DESIRED_USER>;
 
-const DESIRED_DATABASE = objectSchema({
+export const DESIRED_DATABASE = objectSchema({
   ...OWNED_OBJECT,
   /** If absent, a new database uses the server's default and an existing one is unchanged. */
   charset: maybe(nameSchema),

@@ -4,6 +4,7 @@
  */
 import https from "node:https";
 import { createSecureContext } from "node:tls";
+import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { PasswordsResponse, PasswordsRequest } from "../../api/wire/passwords";
 import type { UpgradeFinding } from "../../api/wire/upgradeCheck";
@@ -22,6 +23,7 @@ import type { SwitchoverRequest, SwitchoverResponse } from "../../api/wire/trans
 import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../api/wire/restore";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import {
+  parseAccountsInspection,
   parseAccountsReport,
   parseUpgradeCheckResponse,
   parseIntentResponse,
@@ -148,6 +150,12 @@ export interface AgentClient {
     credentials: AgentTlsCredentials,
     message: DesiredAccounts,
   ): Promise<AccountsReport>;
+  /** Changes nothing, and also works on a replica cluster. @throws AgentTooOldError before 0.4.0. */
+  inspectAccounts(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: AccountsInspectionRequest,
+  ): Promise<AccountsInspection>;
   /** Sends further passwords of declared accounts to a member. @throws AgentTooOldError */
   putPasswords(
     address: AgentAddress,
@@ -367,6 +375,24 @@ export class HttpAgentClient implements AgentClient {
     const limits = accountsLimits(message.users.length + message.databases.length);
     const payload = JSON.stringify(message);
     return this.accountsCall(address, credentials, { ...limits, method: "PUT", payload });
+  }
+
+  async inspectAccounts(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    message: AccountsInspectionRequest,
+  ): Promise<AccountsInspection> {
+    const { status, body } = await this.call(address, credentials, {
+      ...accountsLimits(message.users.length + message.databases.length),
+      method: "POST",
+      path: "/v1/accounts/inspection",
+      payload: JSON.stringify(message),
+      alsoFine: [404],
+    });
+    if (status === 404)
+      throw new AgentTooOldError(`the agent on ${address.host} is too old to inspect replicated accounts`);
+    if (status === 409) throw new Error(parseAgentErrorReason(body) ?? "the agent rejected the request");
+    return parseResponse(address, "accounts", () => parseAccountsInspection(body));
   }
 
   async putPasswords(

@@ -3,6 +3,7 @@
  * Strings and collections are truncated, and each parser throws an error that names the invalid field if a
  * response is malformed.
  */
+import { ACCOUNTS_INSPECTION_SCHEMA, type AccountsInspection } from "../../api/wire/accountsInspection";
 import { ACCOUNTS_REPORT_SCHEMA, type AccountsReport } from "../../api/wire/accountsReport";
 import { INTENT_RESPONSE_SCHEMA, type IntentResponse } from "../../api/wire/intent";
 import { MEMBER_STATUS_SCHEMA, type MemberStatus } from "../../api/wire/memberStatus";
@@ -49,6 +50,9 @@ export const parseUpgradeCheckResponse = (body: string): UpgradeCheckResponse =>
 /** The report has one entry per resource, so it is not truncated. */
 export const parseAccountsReport = (body: string): AccountsReport =>
   validate(ACCOUNTS_REPORT_SCHEMA, parseJson(body));
+
+export const parseAccountsInspection = (body: string): AccountsInspection =>
+  validate(ACCOUNTS_INSPECTION_SCHEMA, parseJson(body));
 
 export const parsePasswordsResponse = (body: string): PasswordsResponse =>
   validate(PASSWORDS_RESPONSE_SCHEMA, parseAndTruncate(body));

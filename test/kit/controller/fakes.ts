@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { V1PodSpec } from "@kubernetes/client-node";
 import { dump } from "js-yaml";
 import { expect } from "vitest";
+import type { AccountsInspection } from "../../../api/wire/accountsInspection";
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
 import type { PasswordsResponse, PasswordsRequest } from "../../../api/wire/passwords";
 import type { UpgradeFinding } from "../../../api/wire/upgradeCheck";
@@ -224,6 +225,14 @@ export class FakeAgents implements AgentClient {
   ): Promise<AccountsReport> {
     this.wantedAccounts = wanted;
     return this.accounts();
+  }
+
+  /** Undefined simulates an agent that does not support inspections. */
+  inspection: AccountsInspection | undefined = { isWritable: false, users: [], databases: [] };
+
+  async inspectAccounts(): Promise<AccountsInspection> {
+    if (!this.inspection) throw new AgentTooOldError("the agent of shop-0 is of an older release");
+    return this.inspection;
   }
 
   /** The findings of the upgrade check. Undefined simulates an agent that does not support it. */

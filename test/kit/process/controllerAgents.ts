@@ -4,6 +4,7 @@
 import type { AccountsReport } from "../../../api/wire/accountsReport";
 import type { AgentClient } from "../../../lib/agentClient/client";
 import {
+  parseAccountsInspection,
   parseAccountsReport,
   parseUpgradeCheckResponse,
   parseIntentResponse,
@@ -74,6 +75,15 @@ export function createLoopbackAgentClient(cluster: LoopbackCluster): AgentClient
     },
     async putAccounts({ host }, _credentials, request) {
       return parseAccountsResponse(await findInstance(host).requestAgent("PUT", "/v1/accounts", request));
+    },
+    async inspectAccounts({ host }, _credentials, request) {
+      const { status, body } = await findInstance(host).requestAgent(
+        "POST",
+        "/v1/accounts/inspection",
+        request,
+      );
+      if (status !== 200) throw new Error(body);
+      return parseAccountsInspection(body);
     },
     async putPasswords({ host }, _credentials, passwords) {
       return parsePasswordsResponse(

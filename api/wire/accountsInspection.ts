@@ -1,0 +1,67 @@
+/**
+ * POST /v1/accounts/inspection (port 9443) compares declared accounts and databases with MySQL and changes
+ * nothing. A replica cluster learns from it what its source has created (docs/adr/0058).
+ */
+import { passwordHashesSchema } from "./passwords";
+import {
+  booleanSchema,
+  enumSchema,
+  listSchema,
+  maybe,
+  nameSchema,
+  objectSchema,
+  stringSchema,
+  trueOrAbsentSchema,
+  truncatedStringSchema,
+  type InferMessage,
+} from "./schema";
+import { DESIRED_DATABASE, PASSWORD_POLICY, USER_DECLARATION } from "./users";
+
+export const ACCOUNTS_INSPECTION_REQUEST_SCHEMA = objectSchema({
+  clusterId: nameSchema,
+  /** Their passwords and certificate subjects are not compared. */
+  users: listSchema(USER_DECLARATION),
+  databases: listSchema(DESIRED_DATABASE),
+  /** The names in `users` that some declared user has as a role. */
+  roles: maybe(listSchema(nameSchema)),
+  policy: maybe(PASSWORD_POLICY),
+  withInventory: trueOrAbsentSchema,
+});
+export type AccountsInspectionRequest = InferMessage<typeof ACCOUNTS_INSPECTION_REQUEST_SCHEMA>;
+
+/** The length of the longest "namespace/name". */
+const boundedName = truncatedStringSchema(317);
+
+const INSPECTED_OBJECT = objectSchema({
+  /** The owner in the request. */
+  owner: stringSchema,
+  /** The resource that MySQL records as the owner, if any. */
+  recordedOwner: maybe(boundedName),
+  /** What applying the declaration would change. */
+  changes: maybe(truncatedStringSchema(1_024)),
+  /** The account's password hashes. Absent if Porpoise did not set them, or if the password has expired. */
+  hashes: maybe(passwordHashesSchema(1)),
+  /** The certificate subject that the account requires. */
+  subject: maybe(boundedName),
+  sealedLogin: maybe(stringSchema),
+});
+export type InspectedObject = InferMessage<typeof INSPECTED_OBJECT>;
+
+const ACCOUNT_INVENTORY = objectSchema({
+  /** The names of all accounts and databases that have a recorded owner. */
+  accounts: listSchema(boundedName),
+  databases: listSchema(boundedName),
+  /** The cluster's own Secrets whose login MySQL does not accept. */
+  rejectedSecrets: listSchema(enumSchema("app", "root")),
+});
+export type AccountInventory = InferMessage<typeof ACCOUNT_INVENTORY>;
+
+export const ACCOUNTS_INSPECTION_SCHEMA = objectSchema({
+  /** This member already accepted writes when the inspection began, so no later change can be replicated. */
+  isWritable: booleanSchema,
+  /** Accounts and databases that do not exist are omitted. */
+  users: listSchema(INSPECTED_OBJECT),
+  databases: listSchema(INSPECTED_OBJECT),
+  inventory: maybe(ACCOUNT_INVENTORY),
+});
+export type AccountsInspection = InferMessage<typeof ACCOUNTS_INSPECTION_SCHEMA>;
