@@ -35,6 +35,10 @@ export const ANNOTATION = {
   requestedBy: "porpoise.dev/requested-by",
   /** On an operation, backup or restore: its original identity and outcome (api/wire/recordAnnotation.ts). */
   record: "porpoise.dev/record",
+  /** On an operation, backup or restore: whether it is remembered after deletion (api/wire/requestHistory.ts). */
+  runOnce: "porpoise.dev/run-once",
+  /** On a MySQLCluster: the cluster IDs whose re-created MySQLBackups it takes over, separated by commas. */
+  adoptBackups: "porpoise.dev/adopt-backups",
   /** On Secret `<c>-app`: the namespace that its host names were written for. */
   namespace: "porpoise.dev/namespace",
   revision: "porpoise.dev/revision",
