@@ -189,6 +189,8 @@ function classify(observation: Observation): keyof typeof QUIET_MS {
   if (status?.observedGeneration !== metadata.generation) return "other";
   const isServing = instances.every(({ isHealthy, member }) => isHealthy || member?.fenced);
   if (!isServing) return hasCondition(observation, "Stalled") ? "stalled" : "other";
+  // The status follows the agents only after the next readiness probe and reconciliation.
+  if (status?.phase === "Degraded") return "stalled";
   return isHeld(observation) && !operations.some(isUnfinished) ? "held" : "stalled";
 }
 
