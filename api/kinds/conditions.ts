@@ -25,6 +25,7 @@ export const CONDITION_REASONS = {
     "NoPrimary",
     "NoQuorum",
     "CertificateMismatch",
+    "SecretIncomplete",
     "NotPublished",
     "OneZone",
     "Fenced",
