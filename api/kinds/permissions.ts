@@ -11,7 +11,7 @@ export interface RbacPermission {
   readonly kinds: readonly string[];
   /** Restricts the permission to a subresource. */
   readonly part?: "status" | "resize" | "finalizers" | "restricted";
-  /** Restricts the permission to these objects, which belong to the installation. */
+  /** Restricts the permission to these objects. Except for the request history, they belong to the installation. */
   readonly names?: readonly string[];
   /**
    * With `watch`, the controller caches its clusters' objects of these kinds, and each change triggers a

@@ -3,7 +3,14 @@
  * without its UID and status (ADR 0054). The object's author can write it, so it must never grant anything.
  */
 import { ANNOTATION } from "../kinds/labels";
-import { maybe, objectSchema, parseWireMessageJson, stringSchema, type InferMessage } from "./schema";
+import {
+  booleanSchema,
+  maybe,
+  objectSchema,
+  parseWireMessageJson,
+  stringSchema,
+  type InferMessage,
+} from "./schema";
 
 /** Velero adds this label to everything that it restores. */
 const VELERO_RESTORE_LABEL = "velero.io/restore-name";
@@ -18,12 +25,14 @@ const OUTCOME_SCHEMA = objectSchema({
 });
 export type RecordOutcome = InferMessage<typeof OUTCOME_SCHEMA>;
 
-const ANNOTATION_SCHEMA = objectSchema({
+export const RECORD_ANNOTATION_SCHEMA = objectSchema({
   name: stringSchema,
   uid: stringSchema,
   outcome: maybe(OUTCOME_SCHEMA),
+  /** The copy in the request history could not be written yet. */
+  isHistoryPending: maybe(booleanSchema),
 });
-export type RecordAnnotation = InferMessage<typeof ANNOTATION_SCHEMA>;
+export type RecordAnnotation = InferMessage<typeof RECORD_ANNOTATION_SCHEMA>;
 
 interface AnnotatedRecord {
   readonly metadata: {
@@ -37,7 +46,7 @@ interface AnnotatedRecord {
 
 /** Ignores an annotation that was copied from an object with another name, because that is a new request. */
 export function readRecordAnnotation({ metadata }: AnnotatedRecord): RecordAnnotation | undefined {
-  const parsed = parseWireMessageJson(ANNOTATION_SCHEMA, metadata.annotations?.[ANNOTATION.record]);
+  const parsed = parseWireMessageJson(RECORD_ANNOTATION_SCHEMA, metadata.annotations?.[ANNOTATION.record]);
   return typeof parsed === "string" || parsed.name !== metadata.name ? undefined : parsed;
 }
 

@@ -39,6 +39,7 @@ export const backupCapability: CapabilityDefinition = {
       book,
       rules: validateBackup,
       isNeeded,
+      getCluster: clusters.getCached,
     };
     const restores = { open: createOpenRestoreIndex(clusters.allowsNamespace), rules: validateRestore };
     // Schedules, store checks and backup deletion have their own queues, because they outlive a cluster.

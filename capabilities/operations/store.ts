@@ -5,6 +5,7 @@ import { API_VERSION } from "../../api/kinds/names";
 import type { ValidationProblem } from "../../api/kinds/problem";
 import type { RbacPermission } from "../../api/kinds/permissions";
 import type { OpenRecordIndex } from "../core/records/openRecords";
+import { REQUEST_HISTORY_PERMISSION } from "../core/records/requestHistory";
 import type { KubeObject } from "../../lib/kube/objects";
 import { trimToOperationSummary } from "../../lib/kube/trim";
 import type { RecordKindDefinition } from "../core/records/kind";
@@ -43,6 +44,7 @@ export type OperationStore = ClusterRecordStore<DefaultedOperation>;
 export const OPERATION_RECORD_KIND: RecordKindDefinition<MySQLOperation> = {
   kind: MYSQLOPERATION_KIND,
   isEnded: isOperationFinished,
+  isDisruptive: true,
   isExpired: (operation, now) => isOperationExpired(normaliseOperation(operation), now),
   getOutcomeDetails: ({ status }) => ({ endTime: status?.completionTime }),
   buildRecreatedStatus: ({ metadata }, { phase, message }, now) =>
@@ -59,6 +61,7 @@ export const OPERATION_RECORD_KIND: RecordKindDefinition<MySQLOperation> = {
 };
 
 export const OPERATION_RBAC_RIGHTS: readonly RbacPermission[] = [
+  REQUEST_HISTORY_PERMISSION,
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLOPERATION_KIND],

@@ -3,6 +3,7 @@
  * can reach admission, which has only limited read access, whereas the controller writes but accepts no
  * requests.
  */
+import { REQUEST_HISTORY_NAME } from "../../api/wire/requestHistory";
 import type { RbacPermission } from "../../api/kinds/permissions";
 import {
   PEPR_MODULE_NAME,
@@ -57,7 +58,10 @@ export interface RbacRulesByScope {
   readonly own: readonly RbacRule[];
 }
 
-/** A rule that names specific namespaced objects is taken to refer to the installation's own objects. */
+/** Named objects are the installation's own, except for the request history, which any namespace can have. */
+const namesOwnObjects = ({ resourceNames }: RbacRule): boolean =>
+  resourceNames !== undefined && !resourceNames.includes(REQUEST_HISTORY_NAME);
+
 export function groupRbacRulesByScope(rules: readonly RbacRule[]): RbacRulesByScope {
   const part = (isCluster: boolean): RbacRule[] =>
     rules.flatMap((rule) => {
@@ -67,11 +71,8 @@ export function groupRbacRulesByScope(rules: readonly RbacRule[]): RbacRulesBySc
   const namespaced = part(false);
   return {
     cluster: part(true),
-    watched: namespaced.filter(({ resourceNames }) => !resourceNames),
-    own: [
-      ...buildRbacRules(PEPR_STORE_PERMISSIONS),
-      ...namespaced.filter(({ resourceNames }) => resourceNames),
-    ],
+    watched: namespaced.filter((rule) => !namesOwnObjects(rule)),
+    own: [...buildRbacRules(PEPR_STORE_PERMISSIONS), ...namespaced.filter(namesOwnObjects)],
   };
 }
 

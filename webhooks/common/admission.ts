@@ -6,6 +6,13 @@ import { toCanonicalJson } from "../../api/kinds/sortedJson";
 import { warnGitOpsConflicts } from "./fieldManagers";
 import type { AdmissionReader, UserInfo } from "./reader";
 import { hasReturnedWithoutStatus } from "../../api/wire/recordAnnotation";
+import {
+  findEarlierRun,
+  REPEAT_REQUEST_REMEDY,
+  REQUEST_HISTORY_NAME,
+  runsOnlyOnce,
+  type RequestHistory,
+} from "../../api/wire/requestHistory";
 
 /** The input of a rule. `previous` is absent on creation and when the controller revalidates an object. */
 export interface AdmissionChange<T, F> {
@@ -86,6 +93,13 @@ export function createAdmissionHandlers<T extends PorpoiseResource<string, Clust
     review: async (next, stored, reader) => {
       const isCopy = (object: PorpoiseResource): boolean => kind.isAct && hasReturnedWithoutStatus(object);
       if (isCopy(next)) return stored ? [] : [warnRecreatedRecord(next)];
+      if (kind.isAct && !stored && (await hasRunBefore(next, reader)))
+        return [
+          createAdvice(
+            [],
+            `This ${next.kind} was requested before and will not run again. ${REPEAT_REQUEST_REMEDY}`,
+          ),
+        ];
       // A copy skipped the rules, so an edit that would let it run is reviewed as a creation.
       const previous = stored && isCopy(stored) ? undefined : stored;
       if (!needsSpecValidation(next, previous)) return [];
@@ -98,6 +112,17 @@ export function createAdmissionHandlers<T extends PorpoiseResource<string, Clust
     },
     reviewDeletion: async (object, reader) => kind.deletion?.(object as T, reader) ?? [],
   };
+}
+
+/** The rules would reject many such requests, such as a start of a running cluster, and so fail the whole sync. */
+async function hasRunBefore(request: PorpoiseResource, reader: AdmissionReader): Promise<boolean> {
+  if (!runsOnlyOnce(request)) return false;
+  const history = await reader.get<RequestHistory>(
+    "ConfigMap",
+    request.metadata.namespace,
+    REQUEST_HISTORY_NAME,
+  );
+  return findEarlierRun(history, request) !== undefined;
 }
 
 const warnRecreatedRecord = ({ kind }: PorpoiseResource): ValidationProblem =>

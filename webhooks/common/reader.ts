@@ -30,6 +30,7 @@ export type AdmissionReadableKind =
   | "MySQLBackupStore"
   | "MySQLRestore"
   | "MySQLOperation"
+  | "ConfigMap"
   | "StorageClass";
 
 /** Null if the object does not exist, and undefined if it could not be read. */

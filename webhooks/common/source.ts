@@ -9,6 +9,7 @@ import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
 import type { RbacPermission } from "../../api/kinds/permissions";
+import { REQUEST_HISTORY_NAME } from "../../api/wire/requestHistory";
 import type { AdmissionDataSource } from "./reader";
 import { ADMISSION_CACHED_KINDS } from "./watchCache";
 
@@ -38,6 +39,13 @@ export const ADMISSION_PERMISSIONS: readonly RbacPermission[] = [
     kinds: ["StorageClass"],
     verbs: ["get", "list"],
     why: "checks whether a StorageClass supports volume expansion",
+  },
+  {
+    apiVersion: "v1",
+    kinds: ["ConfigMap"],
+    names: [REQUEST_HISTORY_NAME],
+    verbs: ["get"],
+    why: "recognises an operation, backup or restore from Git that has already run",
   },
   {
     apiVersion: REVIEW.apiVersion,
@@ -74,7 +82,7 @@ const MAX_LIST_ITEMS = 500;
 const MAX_RESPONSE_BYTES = { list: 2 ** 20, object: 2 ** 18 } as const;
 
 const locateKind = (kind: string, namespace: string | undefined): KindLocation => ({
-  apiVersion: kind === "StorageClass" ? "storage.k8s.io/v1" : API_VERSION,
+  apiVersion: { StorageClass: "storage.k8s.io/v1", ConfigMap: "v1" }[kind] ?? API_VERSION,
   kind,
   ...(namespace !== undefined && { namespace }),
 });

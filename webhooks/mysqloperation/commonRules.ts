@@ -6,6 +6,7 @@ import {
   applyOperationDefaults,
 } from "../../api/kinds/mysqloperation";
 import { findGitOpsTool } from "../../api/kinds/gitOpsManagers";
+import { runsOnlyOnce } from "../../api/wire/requestHistory";
 import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { isNewOperation, type OperationAdmissionChange } from "./facts";
 import { rejectIfClusterStopped } from "./typeRules";
@@ -74,11 +75,11 @@ export function warnCappedTimeout(change: OperationAdmissionChange): ValidationP
 
 /**
  * A finished operation is deleted after its ttl. A GitOps tool then recreates it, so it runs again after
- * every ttl.
+ * every ttl unless it is remembered.
  */
 export function warnGitOpsRerun(change: OperationAdmissionChange): ValidationProblem[] {
   const tool = isNewOperation(change) ? findGitOpsTool(change.next) : undefined;
-  if (tool === undefined) return [];
+  if (tool === undefined || runsOnlyOnce(change.next)) return [];
   const { ttl } = applyOperationDefaults(change.next.spec);
   const what = `${tool} will recreate this operation when it is deleted ${ttl} after finishing, so it will run again.`;
   return [createAdvice(["metadata"], `${what} Remove it from Git and use kubectl create.`)];

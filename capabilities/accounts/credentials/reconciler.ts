@@ -12,10 +12,9 @@ export const credentialsReconciler: Reconciler = {
   rights: [SECRET_PERMISSION],
   podsDependOnIt: true,
   reconcile: reconcileCredentials,
-  conditions({ observed, members }) {
+  conditions({ observed }) {
     const lacking = observed.secrets?.lacking;
-    const isStuck = lacking !== undefined && members.all.some(({ member }) => !member);
-    return isStuck ? [stalledCondition("SecretIncomplete", lacking)] : [];
+    return lacking === undefined ? [] : [stalledCondition("SecretIncomplete", lacking)];
   },
   status: (facts) => ({
     linkAccount: getLinkAccount(facts),

@@ -10,6 +10,7 @@ import { MANAGED_RESOURCE_VERBS, type RbacPermission } from "../../../api/kinds/
 import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
 import type { RecordKindDefinition } from "../../core/records/kind";
 import type { OpenRecordIndex } from "../../core/records/openRecords";
+import { REQUEST_HISTORY_PERMISSION } from "../../core/records/requestHistory";
 import type { ClusterRecordStore } from "../../core/records/store";
 import type { BackupHistoryCache } from "./historyCache";
 import { buildRecreatedBackupStatus, isBackupFinished, isBackupExpired } from "./status";
@@ -23,6 +24,8 @@ export interface BackupReconcilerDependencies {
   readonly book: BackupHistoryCache;
   readonly rules: BackupValidator;
   readonly isNeeded?: RequiredBackupCheck;
+  /** Looks up a cached cluster by "namespace/name". */
+  readonly getCluster?: (key: string) => MySQLCluster | null | undefined;
 }
 
 /**
@@ -47,6 +50,7 @@ export const BACKUP_RECORD_KIND: RecordKindDefinition<MySQLBackup> = {
 };
 
 export const BACKUP_PERMISSIONS: readonly RbacPermission[] = [
+  REQUEST_HISTORY_PERMISSION,
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLBACKUP_KIND],

@@ -20,6 +20,8 @@ import type {
   ObjectControllerDefinition,
   ObjectControllerDependencies,
 } from "../../core/records/objectController";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { rememberRequest } from "../../core/records/requestHistory";
 import { removeRecordFinalizer } from "../../core/records/store";
 import type { ReconcileResult } from "../../core/run/queue";
 import { ensureFullStop } from "../jobs/progress";
@@ -36,7 +38,7 @@ import {
 import { observeJob } from "../jobs/observe";
 import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
 import { isBackupFinished, buildBackupDeletionErrorStatus } from "./status";
-import { deleteBackupSnapshot } from "./snapshot";
+import { deleteBackupSnapshot, getBackupSnapshotName } from "./snapshot";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 
 type Backup = MySQLBackup & KubeObject;
@@ -95,6 +97,7 @@ class BackupRemoval {
     const shouldDeleteData =
       !isFinished || (backup.spec.deletionPolicy === "delete" && backup.status?.phase === "Succeeded");
     if (path === undefined || !shouldDeleteData) return this.release(backup);
+    await this.rememberDeletion(backup);
     try {
       return await this.removeData(backup, path);
     } catch (error) {
@@ -110,7 +113,24 @@ class BackupRemoval {
   private async dropSnapshot(backup: Backup): Promise<void> {
     const isRetained = isBackupFinished(backup) && backup.spec.deletionPolicy !== "delete";
     if (backup.status?.snapshot === undefined || isRetained) return;
-    await deleteBackupSnapshot(this.ports.kube, backup, getClusterNamespace(backup));
+    const { metadata, status } = backup;
+    const namespace = getClusterNamespace(backup);
+    // An adopted snapshot is named after the UID of the original object, with which the path ends.
+    const isAdopted = namespace === metadata.namespace && status.snapshot !== getBackupSnapshotName(backup);
+    const uid = isAdopted ? status.path?.slice(-8) : metadata.uid;
+    await deleteBackupSnapshot(this.ports.kube, { metadata: { ...metadata, uid } }, namespace);
+  }
+
+  /** A backup that returns from Git must not claim to have data. A failure must not block the deletion. */
+  private async rememberDeletion(backup: Backup): Promise<void> {
+    const { name, uid = "" } = backup.metadata;
+    const outcome = { phase: "Failed", message: "Its data was deleted with the original object." };
+    await rememberRequest(this.ports.kube, backup, { name, uid, outcome }).catch((error: unknown) =>
+      this.ports.log?.warn(
+        { backup: name, error: getErrorMessage(error) },
+        "failed to update the request history",
+      ),
+    );
   }
 
   private async release(backup: Backup): Promise<undefined> {

@@ -9,6 +9,7 @@ import { PerObjectController, type ObjectControllerDependencies } from "../../co
 import { getRecordClusterKey } from "../../core/records/openRecords";
 import { emitRecordEvent, type ClusterRecordStore } from "../../core/records/store";
 import { resyncRecords } from "../../core/records/resync";
+import { adoptRecreatedBackups } from "./adoption";
 import { rejectBackup } from "./monitor";
 import type { BackupReconcilerDependencies } from "./kind";
 import { LostSnapshotDetector } from "./lostSnapshots";
@@ -57,6 +58,7 @@ export class BackupSweeper {
       now,
     );
     all.forEach((backup) => this.removals.enqueueIfDue(backup));
+    await adoptRecreatedBackups(this.ports, all, this.known.getCluster);
     await Promise.all([this.schedules.sweep(all), this.surveys.sweep(), this.lost.check(all)]);
     return keys;
   }

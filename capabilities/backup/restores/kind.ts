@@ -9,6 +9,7 @@ import type { RbacPermission } from "../../../api/kinds/permissions";
 import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
 import type { RecordKindDefinition } from "../../core/records/kind";
 import type { OpenRecordIndex } from "../../core/records/openRecords";
+import { REQUEST_HISTORY_PERMISSION } from "../../core/records/requestHistory";
 import type { ClusterRecordStore } from "../../core/records/store";
 import { buildFinishedRestoreStatus } from "./status";
 
@@ -28,6 +29,7 @@ const IN_PROGRESS_PHASES = ["Preparing", "Replaying", "Swapping", "AwaitingConcl
 export const RESTORE_RECORD_KIND: RecordKindDefinition<MySQLRestore> = {
   kind: MYSQLRESTORE_KIND,
   isEnded: ({ status }) => FINAL_PHASES.includes(status?.phase ?? ""),
+  isDisruptive: true,
   isHeld: isRestoreAwaitingCleanup,
   getOutcomeDetails: ({ status }) => ({ endTime: status?.endTime }),
   buildRecreatedStatus: (restore, { phase, message }, now) =>
@@ -40,6 +42,7 @@ export const RESTORE_RECORD_KIND: RecordKindDefinition<MySQLRestore> = {
 };
 
 export const RESTORE_PERMISSIONS: readonly RbacPermission[] = [
+  REQUEST_HISTORY_PERMISSION,
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLRESTORE_KIND],

@@ -22,6 +22,8 @@ export interface RecordKindDefinition<R extends ClusterRecordResource> {
   isExpired?(record: R, now: Date): boolean;
   /** A deleted record that still needs cleanup is treated as open. By default, none does. */
   isHeld?(record: R): boolean;
+  /** The record changes its cluster, so running it by mistake can cause an outage or lose data. */
+  readonly isDisruptive?: true;
   /** Returns what a finished record's annotation holds in addition to its phase and message. */
   getOutcomeDetails(record: R): Pick<RecordOutcome, "endTime" | "data">;
   /** Builds the terminal status of a re-created record. `phase` is untrusted input. */

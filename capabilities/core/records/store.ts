@@ -22,8 +22,9 @@ import {
   type NamespacedRecordName,
 } from "./openRecords";
 import type { KubeClient } from "../../../lib/kube/port";
-import { hasReturnedWithoutStatus } from "../../../api/wire/recordAnnotation";
-import { buildRecreatedRecordStatus, ensureRecordAnnotation } from "./recreated";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { decideReturnedRecordStatus, ensureRecordAnnotation } from "./recreated";
+import { recallRequest } from "./requestHistory";
 
 /** Access to one cluster's records of one kind. */
 export interface ClusterRecordStore<R extends ClusterRecordResource> {
@@ -33,6 +34,8 @@ export interface ClusterRecordStore<R extends ClusterRecordResource> {
   readonly now: Date;
   /** The cluster's "namespace/name". */
   readonly cluster: string;
+  /** Present only while the cluster is being reconciled, which is the only time that a record can start. */
+  readonly target?: MySQLCluster;
   /** The namespaces that the cluster currently allows. Records from others are neither read nor counted. */
   readonly isAdmitted: NamespacePredicate;
 }
@@ -66,7 +69,8 @@ export function getRecordStoreFromContext<R extends ClusterRecordResource>(
   open: OpenRecordIndex<R>,
 ): ClusterRecordStore<R> | undefined {
   const { cluster, now, namespace, name } = context;
-  return getRecordStore(context, open, { key: `${namespace}/${name}`, cluster, now });
+  const store = getRecordStore(context, open, { key: `${namespace}/${name}`, cluster, now });
+  return store && { ...store, target: cluster };
 }
 
 /**
@@ -77,13 +81,15 @@ export function getRecordStoreFromContext<R extends ClusterRecordResource>(
 export async function readOpenRecords<R extends ClusterRecordResource>(
   store: ClusterRecordStore<R>,
 ): Promise<readonly R[]> {
-  const { kube, open, cluster, isAdmitted, now } = store;
+  const { kube, open, cluster, isAdmitted } = store;
   const read = async (name: NamespacedRecordName): Promise<R[]> => {
     const stored = await kube.get<R & KubeObject>({ apiVersion: API_VERSION, kind: open.kind.kind, ...name });
     if (stored && isRecordOpen(open.kind, stored) && getRecordClusterKey(stored) === cluster) {
-      if (stored.metadata.deletionTimestamp !== undefined || !hasReturnedWithoutStatus(stored))
-        return [stored];
-      await writeRecordStatus<R>(store, stored, buildRecreatedRecordStatus<R>(open.kind, stored, now));
+      if (stored.metadata.deletionTimestamp !== undefined) return [stored];
+      const record = await recallRequest<R>(kube, stored);
+      const status = decideReturnedRecordStatus<R>(open.kind, record, store);
+      if (!status) return [record];
+      await writeRecordStatus<R>(store, record, status);
     }
     open.forget(cluster, name);
     return [];

@@ -23,7 +23,11 @@ import { describeInstanceStates } from "../../core/run/status/progress";
 import { isClusterStarting, describeClusterStart } from "../../core/run/status/stopped";
 import { describeMemberErrors } from "./cause";
 import { buildKeyringConditions } from "./keyring";
-import { buildDataLostConditions, areAllVolumesEmpty, isQuorumLostToEmptyVolumes } from "./dataLoss";
+import {
+  buildDataLostConditions,
+  areAllVolumesEmpty,
+  isQuorumLostToEmptyVolumes,
+} from "./dataLoss";
 import { buildOutOfMemoryConditions } from "./mysqldExit";
 import { describeLostMember } from "./unresponsive";
 import { buildColocationCondition } from "./colocation";
@@ -32,13 +36,16 @@ import { buildSingleZoneCondition, buildZoneWaitCondition } from "./zones";
 import { formatCount } from "../../../lib/formatCount";
 import {
   describeCertificateMismatch,
+  findSecretBlockingQuorum,
   isQuorumHiddenByCertificates,
 } from "../../core/run/status/certificateMismatch";
 
 export function buildMemberConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   return [
     buildAvailableCondition(facts),
-    evaluateConditionUnlessStopped("FaultTolerant", facts, () => buildFaultTolerantCondition(facts)),
+    evaluateConditionUnlessStopped("FaultTolerant", facts, () =>
+      buildFaultTolerantCondition(facts),
+    ),
     evaluateConditionUnlessStopped("Replicating", facts, () => buildReplicatingCondition(facts)),
     ...buildOutOfMemoryConditions(facts),
     ...buildUnreachableConditions(facts),
@@ -77,11 +84,16 @@ function buildAvailableCondition(facts: ClusterStatusContext): ConditionFinding 
     : trueCondition("Available", writers.map(describeWritablePrimary).join(" "));
 }
 
-const describeStandbyPrimary = ({ cluster, observed }: ClusterStatusContext, leader: MemberStatus): string =>
+const describeStandbyPrimary = (
+  { cluster, observed }: ClusterStatusContext,
+  leader: MemberStatus,
+): string =>
   `${leader.name} is the primary ${formatTermPhrase(leader)} and replicates from ${observed.site?.name ?? cluster.status?.replicaOf?.source ?? "another cluster"}. It serves reads and rejects client writes.`;
 
 function describeReadOnlyPrimary({ cluster, members: { writers } }: ClusterStatusContext): string {
-  const who = writers.map((writer) => `${writer.name} is the primary ${formatTermPhrase(writer)}`).join(", ");
+  const who = writers
+    .map((writer) => `${writer.name} is the primary ${formatTermPhrase(writer)}`)
+    .join(", ");
   const next = cluster.spec.readOnly
     ? "Set spec.readOnly: false to allow writes"
     : "Writes will be allowed after the upcoming switchover or restart";
@@ -121,7 +133,7 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
       "Restarting",
       "Writes are unavailable until the planned restart has finished.",
     );
-  const mismatch = buildHiddenQuorumCondition(cluster.metadata.name, members);
+  const mismatch = buildHiddenQuorumCondition(facts);
   if (mismatch) return mismatch;
   if (answers.length === 0 && all.some(({ pod }) => pod?.phase === "Running"))
     return {
@@ -141,11 +153,19 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
   return falseCondition("Available", "NoPrimary", text);
 }
 
-function buildHiddenQuorumCondition(
-  cluster: string,
-  members: ClusterStatusContext["members"],
-): ConditionFinding | undefined {
-  const message = describeCertificateMismatch(cluster, members);
+function buildHiddenQuorumCondition({
+  cluster,
+  members,
+  observed,
+}: ClusterStatusContext): ConditionFinding | undefined {
+  const secret = findSecretBlockingQuorum(members, observed);
+  if (secret !== undefined)
+    return falseCondition(
+      "Available",
+      "SecretIncomplete",
+      `${secret} Do not force a failover or delete any volume.`,
+    );
+  const message = describeCertificateMismatch(cluster.metadata.name, members);
   if (message === undefined || !isQuorumHiddenByCertificates(members)) return undefined;
   return { ...falseCondition("Available", "CertificateMismatch", message), status: "Unknown" };
 }
@@ -225,7 +245,8 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
       "The cluster has a single instance, and is unavailable if it fails.",
     );
   if (desiredVoters === 2 && voters <= 2) {
-    const remedy = facts.cluster.spec.topology === "group" ? "Set spec.instances: 3" : "Add spec.witness: {}";
+    const remedy =
+      facts.cluster.spec.topology === "group" ? "Set spec.instances: 3" : "Add spec.witness: {}";
     const risk = "If either fails, writes stop and no failover is possible.";
     return falseCondition(
       "FaultTolerant",
@@ -244,10 +265,13 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
     );
   }
   const shared =
-    buildAsyncCommitCondition(facts) ?? buildSingleZoneCondition(facts) ?? buildColocationCondition(facts);
+    buildAsyncCommitCondition(facts) ??
+    buildSingleZoneCondition(facts) ??
+    buildColocationCondition(facts);
   if (shared) return shared;
   const maximum = countToleratedFailures(voters);
-  const tolerance = formatCount(spare, "failure") + (spare < maximum ? ` (normally ${maximum})` : "");
+  const tolerance =
+    formatCount(spare, "failure") + (spare < maximum ? ` (normally ${maximum})` : "");
   return trueCondition(
     "FaultTolerant",
     `${describeLiveVoters(members.quorum)}. The cluster can tolerate ${tolerance}.`,
@@ -269,19 +293,27 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
     const each = absent.map(
       (one) => `${one.name}: ${describeLostMember(one, facts) ?? describeInstanceState(one)}`,
     );
-    return falseCondition("Replicating", "Broken", `Not all members are ready. ${each.join("; ")}.`);
+    return falseCondition(
+      "Replicating",
+      "Broken",
+      `Not all members are ready. ${each.join("; ")}.`,
+    );
   }
   const maxLagMs = getMaxReplicaLagMs(cluster);
   const late = members.answers.filter(({ lagMs = 0, delayMs = 0 }) => lagMs > maxLagMs + delayMs);
   if (late.length > 0) {
-    const why = ({ lagsFor }: MemberStatus): string => (lagsFor === undefined ? "" : ` (${lagsFor})`);
+    const why = ({ lagsFor }: MemberStatus): string =>
+      lagsFor === undefined ? "" : ` (${lagsFor})`;
     const each = late.map(
       (one) => `${one.name} is ${Math.round((one.lagMs ?? 0) / 1_000)} s behind${why(one)}`,
     );
     const details = each.join(", ");
     return falseCondition("Replicating", "Lagging", `Replication lag is too high: ${details}.`);
   }
-  return trueCondition("Replicating", "All members are ready and within the replication lag limit.");
+  return trueCondition(
+    "Replicating",
+    "All members are ready and within the replication lag limit.",
+  );
 }
 
 /** Reports Stalled when pods are running but none of their agents responds. */

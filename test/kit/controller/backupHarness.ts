@@ -57,11 +57,9 @@ export class BackupTestHarness extends JobTestHarness {
     const rules: BackupValidator = (backup, cluster) => this.rules(backup, cluster);
     this.archives = new ArchiveProgressCache();
     const { archives } = this;
-    const isNeeded = createRequiredBackupCheck(
-      archives,
-      () => this.kube.find<MySQLCluster>("MySQLCluster retail/shop") ?? null,
-    );
-    const known = { open: this.open, book: this.book, rules, isNeeded };
+    const getCluster = () => this.kube.find<MySQLCluster>("MySQLCluster retail/shop") ?? null;
+    const isNeeded = createRequiredBackupCheck(archives, getCluster);
+    const known = { open: this.open, book: this.book, rules, isNeeded, getCluster };
     this.ports = {
       ...createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs),
       reconcilers: createTestReconcilers({ backups: known, archives }),

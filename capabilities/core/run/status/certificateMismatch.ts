@@ -1,6 +1,13 @@
-/** Distinguishes members that the controller cannot authenticate from members that are lost. */
+/** Distinguishes members that a damaged Secret makes unavailable from members that are lost. */
 import { resourceNames } from "../../../../api/kinds/names";
 import type { ClusterMembers } from "../../cluster/members/members";
+import type { ObservedClusterState } from "../observed";
+
+/** Describes the incomplete Secret that keeps the missing voters from starting, if there is no majority. */
+export const findSecretBlockingQuorum = (
+  { leader, quorum }: ClusterMembers,
+  { secrets }: Partial<ObservedClusterState>,
+): string | undefined => (!leader && quorum.alive < quorum.needed ? secrets?.lacking : undefined);
 
 /** True if the quorum only appears to be lost, because running voters cannot be authenticated. */
 export function isQuorumHiddenByCertificates({ all, quorum, missing }: ClusterMembers): boolean {

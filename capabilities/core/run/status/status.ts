@@ -18,7 +18,7 @@ import { isOnlyRestarting, isUnavailableForRestart } from "./plannedRestarts";
 import { isRollingRestartActive, describeScalingWait } from "./scaling";
 import { isAwaitingInitialAccounts } from "./progress";
 import { isClusterStarting } from "./stopped";
-import { isQuorumHiddenByCertificates } from "./certificateMismatch";
+import { findSecretBlockingQuorum, isQuorumHiddenByCertificates } from "./certificateMismatch";
 
 export interface ClusterStatusInput extends Omit<ClusterStatusContext, "cluster" | "members"> {
   /** A request that the API server rejected in this reconcile. */
@@ -97,6 +97,7 @@ export function determineClusterPhase(
   if (isAwaitingInitialAccounts(cluster, members)) return "Creating";
   const isRestarting = members.leader ? isOnlyRestarting : isUnavailableForRestart;
   if (isRestarting({ cluster, members, observed, now })) return "Updating";
+  if (findSecretBlockingQuorum(members, observed) !== undefined) return "Failed";
   return members.leader ? getPhaseWithPrimary(members, observed) : getPhaseWithoutPrimary(cluster, members);
 }
 

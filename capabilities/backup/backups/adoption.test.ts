@@ -1,0 +1,90 @@
+import { expect, test } from "vitest";
+import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
+import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
+import { selectBackupsToPrune } from "./schedule";
+
+const PATH = "5e0c/base/20261120T110000Z-0000000a";
+
+async function recreateBackup({
+  adopts = "5e0c",
+  namespace = "retail",
+  ...change
+}: Record<string, string> = {}) {
+  const w = new BackupTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES, allowedNamespaces: ["tenant"] });
+  const cluster = w.cluster();
+  const annotations = { ...cluster.metadata.annotations, "porpoise.dev/adopt-backups": adopts };
+  w.kube.put({ ...cluster, metadata: { ...cluster.metadata, annotations } });
+  w.createBackup("old", { deletionPolicy: "delete" }, namespace);
+  const data = { store: "main", path: PATH, ...change };
+  const record = {
+    name: "old",
+    uid: "0000000a",
+    outcome: { phase: "Succeeded", endTime: "2026-11-20T11:05:00Z", data },
+  };
+  const backup = w.backup("old", namespace)!;
+  w.kube.put({
+    ...backup,
+    metadata: { ...backup.metadata, annotations: { "porpoise.dev/record": JSON.stringify(record) } },
+  });
+  await w.run();
+  return w;
+}
+
+async function deleteOldBackup(w: BackupTestHarness) {
+  const backup = w.backup("old")!;
+  w.kube.put({ ...backup, metadata: { ...backup.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
+  await w.sweep();
+}
+
+test("retention expires an adopted backup by its original time and deletes its data", async () => {
+  const w = await recreateBackup();
+  await w.sweep();
+  const old = w.backup("old")!;
+  const newer = {
+    ...old,
+    metadata: { name: "newer", namespace: "retail" },
+    status: { ...old.status, startTime: "2026-11-20T11:00:01Z" },
+  };
+  const schedule = { spec: { cluster: "shop", schedule: "0 3 * * *", keep: { last: 1 } } };
+  expect(selectBackupsToPrune(schedule, [old, newer], new Date(w.nowMs))).toEqual([old]);
+  await deleteOldBackup(w);
+  expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path: PATH, store: { bucket: "shop-mysql" } });
+});
+
+test("deleting an adopted snapshot backup deletes the original's VolumeSnapshot", async () => {
+  const w = await recreateBackup({ snapshot: "old-0000000a" });
+  const snapshot = {
+    ...VOLUME_SNAPSHOT_TYPE,
+    metadata: { name: "old-0000000a", namespace: "retail" },
+    status: { readyToUse: true },
+  };
+  w.kube.put(snapshot);
+  await w.sweep();
+  await deleteOldBackup(w);
+  expect(w.kube.find("VolumeSnapshot retail/old-0000000a")).toBeUndefined();
+});
+
+test.each<[string, Record<string, string>]>([
+  ["the cluster names another ID", { adopts: "77aa" }],
+  ["it belongs to a tenant", { namespace: "tenant" }],
+  ["its path is a whole folder", { path: "5e0c/base" }],
+  ["its path leaves the folder", { path: `5e0c/../${PATH}` }],
+  ["its time is in the future", { path: PATH.replace("2026", "2027") }],
+  ["the cluster does not have its store", { store: "other" }],
+  ["its VolumeSnapshot has not been restored", { snapshot: "old-0000000a" }],
+])("a re-created backup is not adopted if %s", async (_title, change) => {
+  const w = await recreateBackup(change);
+  await w.sweep();
+  const { phase, path } = w.backup("old", change["namespace"])?.status ?? {};
+  expect([phase, path]).toEqual(["Succeeded", undefined]);
+});
+
+test("a re-created backup is not adopted while the original exists in another namespace", async () => {
+  const w = await recreateBackup();
+  w.createBackup("old", {}, "production");
+  w.kube.put({ ...w.backup("old", "production"), status: { phase: "Succeeded", path: PATH } } as MySQLBackup);
+  await w.sweep();
+  expect(w.backup("old")?.status?.path).toBeUndefined();
+});
