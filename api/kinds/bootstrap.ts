@@ -1,6 +1,6 @@
 /** Determines where a new cluster's initial data comes from. Pure. */
 import type { MySQLClusterSpec } from "./mysqlcluster";
-import { replicatesFromExternalServer } from "./externalSource";
+import { replicatesFromExternalServer, type ReplicationSourceSpec } from "./externalSource";
 import { usesEphemeralStorage } from "./ephemeralStorage";
 
 type Spec = Pick<MySQLClusterSpec, "bootstrap" | "storage" | "replicaOf">;
@@ -17,6 +17,12 @@ export function bootstrapsWithSql({ bootstrap }: Pick<Spec, "bootstrap">): boole
 /** Returns true if the initial data is copied from a server that Porpoise does not manage. */
 export const bootstrapsFromExternalServer = (spec: Spec): boolean =>
   replicatesFromExternalServer(spec) || spec.bootstrap?.clone?.endpoints !== undefined;
+
+/** Returns the block that describes the external server, if the initial data comes from one. */
+export function getExternalSourceSpec(spec: Spec): ReplicationSourceSpec | undefined {
+  if (!bootstrapsFromExternalServer(spec)) return undefined;
+  return replicatesFromExternalServer(spec) ? spec.replicaOf : spec.bootstrap?.clone;
+}
 
 /**
  * Returns true if the initial data is cloned from another cluster, which is the default for a replica

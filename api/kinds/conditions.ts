@@ -71,6 +71,7 @@ export const CONDITION_REASONS = {
     "AgentUnreachable",
     "RestoreFailed",
     "InitFailed",
+    "CheckOnly",
     "StartupFailed",
     "OutOfMemory",
     "Protected",

@@ -42,7 +42,7 @@ const QUOTED = /\\'(?:\\\\(?:\\.|[^\\])|[^\\]|\\[^'\\])*\\'|'(?:\\.|[^'\\])*'|`[
 
 /**
  * Since 9.6 these are loadable functions, which a table definition may not call. The server upgrades such a
- * table and then cannot open it, or crashes while upgrading. The query also returns a column `db`.
+ * table and then cannot open it, or crashes while upgrading. The query also returns `db` and `tableName`.
  * @param version of the server that is queried, as VERSION() returns it
  */
 export function buildHashFunctionCheck(version: string): UpgradeIncompatibility {
@@ -52,7 +52,7 @@ export function buildHashFunctionCheck(version: string): UpgradeIncompatibility 
     compareSeries(version, "8.0") >= 0 &&
     Number(/^8\.0\.(\d+)/.exec(version)?.[1] ?? patch) >= patch;
   const select = (kind: string, name: string, code: string, from: string): string =>
-    `SELECT table_schema db, CONCAT('${kind} ', table_schema, '.', table_name, '.', ${name}) name, CONVERT(${code} USING utf8mb4) code
+    `SELECT table_schema db, table_name tableName, CONCAT('${kind} ', table_schema, '.', table_name, '.', ${name}) name, CONVERT(${code} USING utf8mb4) code
      FROM ${from} WHERE ${code} LIKE '%(%'`;
   const columns = "information_schema.columns";
   const checks = isMariadb

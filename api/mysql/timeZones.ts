@@ -55,6 +55,22 @@ export function buildTimeZoneStatements(): string[] {
   ];
 }
 
+/** Returns each zone's name and aliases, and its offsets in seconds east of UTC at the given Unix times. */
+export function listTimeZoneOffsets(
+  instants: readonly number[],
+): { readonly names: readonly string[]; readonly offsets: readonly number[] }[] {
+  return data.zones.map(unpack).map(({ name, types, transitions }) => ({
+    names: [
+      name,
+      ...data.links.filter((link) => link.startsWith(`${name}|`)).map((link) => link.slice(name.length + 1)),
+    ],
+    offsets: instants.map((instant) => {
+      const type = transitions.reduce((last, [from, next]) => (from <= instant ? next : last), 0);
+      return types[type]?.offset ?? 0;
+    }),
+  }));
+}
+
 function insert(into: string, rows: readonly string[]): string[] {
   const statements: string[] = [];
   for (let at = 0; at < rows.length; at += MAX_ROWS_PER_INSERT) {

@@ -11,6 +11,7 @@ import { fenceCommand, unfenceCommand } from "./commands/fence";
 import { helpCommand } from "./commands/help";
 import { logsCommand } from "./commands/logs";
 import { linkCommand } from "./commands/link";
+import { preflightCommand } from "./commands/preflight";
 import { promoteCommand } from "./commands/promote";
 import { rebuildCommand } from "./commands/rebuild";
 import { reconfigureCommand } from "./commands/reconfigure";
@@ -54,6 +55,7 @@ const MANAGEMENT_COMMANDS: readonly CliCommand[] = [
     verifyCommand,
     failoverCommand,
     recoverCommand,
+    preflightCommand,
     promoteCommand,
     linkCommand,
     cancelCommand,

@@ -3,12 +3,12 @@
  * the matching GTIDs. Each table is read back and compared. A failed copy leaves nothing behind and starts
  * again.
  */
-import { randomUUID } from "node:crypto";
 import { escape } from "mysql2";
 import { createConnection } from "mysql2/promise";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { formatGtidSet } from "../../api/mysql/gtid";
 import type { MigrationJobConfig } from "../../api/wire/externalServer";
+import { formatMigrationReportLine } from "../../api/wire/migrationReport";
 import { getConnectionSocket } from "../backup/archiver/source";
 import { buildJobMysqldConfig, type JobMysqld } from "../backup/physical/mysqld";
 import { readRestoreMarker } from "../backup/physical/restoreMarker";
@@ -19,18 +19,18 @@ import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "../b
 import { ALL_DATABASES_GRANT_PATTERN, grantDatabasesToOwner } from "../backup/dump/init";
 import { loadSqlStream } from "../backup/dump/load";
 import { SQL_LOADER_ACCOUNT, createDatadirFromSql } from "../backup/dump/createDatadir";
-import { readAccountMigrationPlan } from "./accounts";
-import { runMigrationPreflight, extractReleaseSeries } from "./preflight";
-import { rewriteDefiner } from "./definer";
+import { extractReleaseSeries } from "./preflight";
+import { createTriggers, prepareMigrationTarget } from "./prepareTarget";
+import { summariseMigrationReport } from "./report";
 import { buildInsertStatements, streamTableRows, buildRowCopySessionSql, TableChecksum } from "./rows";
-import { getMysqlErrno, formatEndpoint, ExternalServerSession } from "./server";
+import { ExternalServerSession } from "./server";
 import { beginConsistentSnapshot } from "./snapshot";
 import {
   findFirstSchemaChange,
   readExternalSchema,
   quoteQualifiedName,
   type QualifiedObjectName,
-  type ExternalObjectDefinition,
+  type ExternalServerSchema,
   type ExternalTableDefinition,
 } from "./schema";
 
@@ -54,15 +54,6 @@ export async function copyExternalServer(
   await assertVolumeEmpty(data);
   const source = await ExternalServerSession.connectToAny(outside);
   try {
-    const accounts = await readAccountMigrationPlan(source, config);
-    const found = await runMigrationPreflight(source, config);
-    const [obstacles, notes] = [
-      [...found.obstacles, ...accounts.obstacles],
-      [...found.notes, ...accounts.notes],
-    ];
-    if (obstacles.length > 0)
-      throw new Error(`cannot migrate from ${formatEndpoint(source.endpoint)}: ${obstacles.join(" ")}`);
-    for (const note of notes) dependencies.log(note);
     await source.rows(buildRowCopySessionSql(source));
     const ownerAccount = `${escape(destination.owner)}@'%'`;
     // The agent later sets the password from the Secret. The temporary grant lets the owner's views be
@@ -79,8 +70,13 @@ export async function copyExternalServer(
       first,
     };
     await createDatadirFromSql(target, datadirOptions, async (own) => {
-      for (const statement of accounts.made) await own.query(statement);
-      const gtids = await copy({ source, own, config, around: dependencies }, accounts.granted);
+      dependencies.progress.phase("checking");
+      const { report, prepared } = await prepareMigrationTarget(own, config, source.endpoint);
+      dependencies.log(formatMigrationReportLine(report));
+      // A check must not end successfully, because the controller would then take the volume for filled.
+      if (!prepared || config.checkOnly === true) throw new Error(summariseMigrationReport(report));
+      const gtids = await copy({ source, own, config, around: dependencies }, prepared.schema);
+      await createTriggers(own, prepared);
       await own.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${ownerAccount}`);
       await grantDatabasesToOwner(own, destination.owner);
       if (config.isOnce !== true) await own.query(`SET GLOBAL gtid_purged='+${gtids}'`);
@@ -98,11 +94,11 @@ interface CopyContext {
 }
 
 /**
- * @param grants the grants of the migrated accounts
+ * @param structure the schema, whose tables exist and are empty
  * @returns the GTID set that matches the copied data
  */
-async function copy(context: CopyContext, grants: readonly string[]): Promise<string> {
-  const { source, own, config, around: dependencies } = context;
+async function copy(context: CopyContext, structure: ExternalServerSchema): Promise<string> {
+  const { source, config, around: dependencies } = context;
   const withSecondSession = async <T>(work: (server: ExternalServerSession) => Promise<T>): Promise<T> => {
     const server = await ExternalServerSession.connect(config.outside, source.endpoint);
     return work(server).finally(() => server.close());
@@ -110,15 +106,13 @@ async function copy(context: CopyContext, grants: readonly string[]): Promise<st
   const all = filterUserDatabases(await withSecondSession((server) => server.rows(DATABASE_SIZES_QUERY)));
   const sizes = selectDatabases(all, config.destination.databases, { ignoresCase: false });
   const structureNow = () => withSecondSession((server) => readExternalSchema(server, config.destination));
-  const structure = await structureNow();
-  const { databases, tables, programs } = structure;
+  const { tables } = structure;
   const wanted = { tables, signal: dependencies.signal, isOnce: config.isOnce };
   const gtids = await withSecondSession((locking) => beginConsistentSnapshot(source, locking, wanted));
   dependencies.progress.phase(
     "copying",
     sizes.reduce((sum, { bytes }) => sum + bytes, 0),
   );
-  for (const statement of databases) await own.query(statement);
   const isOld = source.isMariadb || extractReleaseSeries(source.version) === "5.7";
   await source.rows("SAVEPOINT unlocked");
   for (const [at, table] of tables.entries()) {
@@ -134,35 +128,8 @@ async function copy(context: CopyContext, grants: readonly string[]): Promise<st
     throw new Error(
       `the definition of ${changed} changed on the source during the copy. Do not run DDL until the copy has finished.`,
     );
-  // Grants run twice: a view on a view needs its definer's privileges, while a privilege on a view needs the
-  // view.
-  const deferredGrants = await tryGrants(own, grants);
-  for (const program of programs)
-    await withObjectName(
-      program,
-      loadSqlStream(buildClientConfig(context), streamDefinition(program, config), program.db),
-    );
-  for (const grant of await tryGrants(own, deferredGrants))
-    dependencies.log(`skipped a grant on an object that does not exist: ${grant}`);
   return formatGtidSet(gtids);
 }
-
-/**
- * Returns the grants whose object does not exist. MySQL keeps privileges on dropped objects but cannot grant
- * them.
- */
-async function tryGrants(own: JobMysqld, grants: readonly string[]): Promise<readonly string[]> {
-  const refused: string[] = [];
-  for (const grant of grants)
-    await own.query(grant).catch((error: unknown) => {
-      if (!NO_OBJECT.has(getMysqlErrno(error))) throw error;
-      refused.push(grant);
-    });
-  return refused;
-}
-
-/** The errors for an unknown column, table or routine. */
-const NO_OBJECT: ReadonlySet<number | undefined> = new Set([1054, 1146, 1305]);
 
 const withObjectName = (what: QualifiedObjectName, work: Promise<void>): Promise<void> =>
   work.catch((cause: unknown) =>
@@ -181,8 +148,6 @@ const buildClientConfig = ({ own, config, around: dependencies }: CopyContext): 
 /** Accepts any value that the source accepted. The checksum comparison detects silent changes. */
 const LOAD_SESSION =
   "SET time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks=0, sql_generate_invisible_primary_key=OFF;\n";
-/** The default utf8mb4 collation of MySQL 5.7 and MariaDB. */
-const OLD_COLLATION = "SET default_collation_for_utf8mb4=utf8mb4_general_ci;\n";
 
 async function copyTable(
   context: CopyContext,
@@ -192,11 +157,7 @@ async function copyTable(
   const { source, own, around: dependencies } = context;
   const [sourceChecksum, copyChecksum] = [new TableChecksum(), new TableChecksum()];
   const statements = async function* (): AsyncGenerator<Buffer> {
-    yield Buffer.concat([
-      Buffer.from(`${LOAD_SESSION}${isOld ? OLD_COLLATION : ""}`),
-      table.definition,
-      Buffer.from(";\n"),
-    ]);
+    yield Buffer.from(LOAD_SESSION);
     for await (const statement of buildInsertStatements(
       table,
       streamTableRows(source.connection, table, { isOld, sum: sourceChecksum }),
@@ -220,14 +181,4 @@ async function copyTable(
       `the copy differs from the source: the source has ${String(sourceChecksum)}, but the copy has ${String(copyChecksum)}`,
     );
   dependencies.log(`copied and verified ${quoteQualifiedName(table)}: ${String(copyChecksum)} on both sides`);
-}
-
-async function* streamDefinition(
-  { session, definition }: ExternalObjectDefinition,
-  { destination }: MigrationJobConfig,
-): AsyncGenerator<Buffer> {
-  const end = `end${randomUUID().slice(0, 8)}`;
-  yield Buffer.from(`SET ${session.join(", ")};\nDELIMITER ${end}\n`);
-  yield rewriteDefiner(definition, destination);
-  yield Buffer.from(`\n${end}\n`);
 }

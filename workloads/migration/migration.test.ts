@@ -41,7 +41,8 @@ describe("migration preflight check", () => {
     [{}, /^$/],
     [{ variables: { version: "9.7.4" } }, /set spec.version/],
     [{ variables: { version: "5.6.51-log" } }, /upgrade it to 5.7/],
-    [{ variables: { version: "11.8.2-MariaDB" } }, /only 10.11/],
+    [{ variables: { version: "10.6.2-MariaDB" } }, /only 10.11 and 11.x/],
+    [{ variables: { version: "11.8.2-MariaDB" } }, /^$/],
     [{ variables: { version: "10.11.6-MariaDB", gtid_mode: "OFF" } }, /^$/],
     [
       { variables: { version: "10.11.6-MariaDB" }, strange: ["a.b has the type uuid"] },

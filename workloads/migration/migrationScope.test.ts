@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 import { planAccountMigration, type ExternalAccount } from "./accounts";
 import { evaluateMigrationSource } from "./preflight";
-import { targetsExcludedDatabase } from "./databaseFilter";
 
 const DESTINATION = { series: "9.7", lowerCaseTableNames: "0", owner: "app", users: ["api@%", "reader@%"] };
 const API: ExternalAccount = {
@@ -41,19 +40,30 @@ test("does not migrate privileges that bypass fencing or write to system databas
   expect(notes.join()).toMatch(/without SUPER, CONNECTION_ADMIN, its privileges on mysql, .+, role dba@%\.$/);
 });
 
-test.each([
-  ["CREATE DEFINER=`a`@`%` PROCEDURE `stays`.`p`() DO 0", "shop", true],
-  ["CREATE DEFINER=`a`@`%` FUNCTION `f`() RETURNS INT RETURN stays.x", "shop", false],
-  ["/* tool */ drop event if exists e", "stays", true],
-  ["/*!50003 DROP PROCEDURE IF EXISTS shop . p */", "stays", false],
-  ["CREATE TABLE stays.t (event INT)", "stays", false],
-])(
-  "decides whether %s, run in database %s, defines a routine or event in an excluded database",
-  (statement, usual, isOther) => {
-    expect(targetsExcludedDatabase(statement, usual, { databases: ["shop"] })).toBe(isOther);
-    expect(targetsExcludedDatabase(statement, usual, {})).toBe(false);
-  },
-);
+test("names only the privilege that is dropped from MariaDB's ALL PRIVILEGES on a database", () => {
+  const rights = ["SELECT", "DELETE HISTORY"].map((what) => ({ what, db: "web" }));
+  expect(planAccountMigration([{ ...API, rights }], DESTINATION).notes).toEqual([
+    "Account api@% is migrated without DELETE HISTORY on web.",
+  ]);
+});
+
+test("does not migrate privileges on excluded objects", () => {
+  const rights = ["kept", "old"].map((name) => ({ what: "SELECT", db: "web", name }));
+  const { granted } = planAccountMigration([{ ...API, rights }], {
+    ...DESTINATION,
+    exclude: { views: ["web.old"] },
+  });
+  expect(granted).toEqual(["GRANT SELECT ON `web`.`kept` TO 'api'@'%'"]);
+});
+
+test("warns if the password in the Secret does not match the source's hash", () => {
+  const hash = Buffer.from("*2470C0C06DEE42FD1618BB99005ADCA2EC9D1E19").toString("hex");
+  const notesFor = (password: string) =>
+    planAccountMigration([{ ...API, row: { plugin: "mysql_native_password", hash }, password }], DESTINATION)
+      .notes;
+  expect(notesFor("password")).toEqual([]);
+  expect(notesFor("Password").join()).toContain("password-api in the Secret is not the password");
+});
 
 const UNSUITABLE_VARIABLES = { version: "8.0.33", log_bin: "OFF", binlog_format: "MIXED" };
 const facts = (variables: object) => ({

@@ -1,6 +1,8 @@
-/** Checks whether a server can be migrated, and reports each blocker with its fix. */
-import { escapeId } from "mysql2";
+/** The checks of a migration that need only the source. prepareTarget.ts adds the schema trial. */
+import { escape, escapeId } from "mysql2";
+import { isExcludedObject } from "../../api/kinds/migrationExclusions";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import { TRANSLATED_MARIADB_COLLATIONS } from "../../api/mysql/mariadbCollations";
 import { describeIncompatibleObjects, buildHashFunctionCheck } from "../../api/mysql/removedFeatures";
 import { compareSeries } from "../../api/mysql/versions";
 import type { MigrationDestination, MigrationJobConfig } from "../../api/wire/externalServer";
@@ -8,6 +10,7 @@ import { formatCount } from "../../lib/formatCount";
 import { isMigratedDatabase } from "./databaseFilter";
 import { PROVIDER_DETECTION_VARIABLES, detectManagedProvider } from "./providers";
 import { isMariadbVersion, type ExternalServerSession } from "./server";
+import { compareSettings, readSourceSettings } from "./settings";
 
 export interface MigrationSourceFacts {
   readonly variables: Readonly<Record<string, string>>;
@@ -33,13 +36,15 @@ export interface MigrationTableFacts {
 export interface MigrationPreflightResult {
   readonly obstacles: readonly string[];
   readonly notes: readonly string[];
+  /** The entries of `spec.config` that the obstacles and notes recommend. */
+  readonly config?: Readonly<Record<string, string>>;
 }
 
 const DEPENDENCY_TRACKING = "binlog_transaction_dependency_tracking";
 const VARIABLES = [
   ...["version", "log_bin", "gtid_mode", "binlog_format", "binlog_row_image", "binlog_checksum"],
   ...["log_slave_updates", "log_replica_updates", "lower_case_table_names", "log_bin_compress"],
-  ...["binlog_expire_logs_seconds", "expire_logs_days", "log_bin_trust_function_creators"],
+  ...["binlog_expire_logs_seconds", "expire_logs_days"],
   ...[DEPENDENCY_TRACKING, ...PROVIDER_DETECTION_VARIABLES],
 ];
 const TABLES =
@@ -49,16 +54,92 @@ const TABLES_WITH_UNIQUE_KEY =
 
 const IS_USER_SCHEMA = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 const MARIADB_FEATURE_QUERIES = [
-  `SELECT table_schema db, CONCAT(table_schema, '.', table_name, ' is a ', table_type) what FROM information_schema.tables WHERE ${IS_USER_SCHEMA} AND table_type IN ('SEQUENCE', 'SYSTEM VERSIONED')`,
-  `SELECT table_schema db, CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${IS_USER_SCHEMA} AND (data_type IN ('uuid', 'inet4', 'inet6') OR column_type LIKE '%*/' OR collation_name REGEXP 'uca1400|nopad')`,
+  `SELECT table_schema db, table_name name, CONCAT(table_schema, '.', table_name, ' is a ', table_type) what FROM information_schema.tables WHERE ${IS_USER_SCHEMA} AND table_type IN ('SEQUENCE', 'SYSTEM VERSIONED')`,
+  `SELECT table_schema db, table_name name, CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${IS_USER_SCHEMA} AND (data_type IN ('uuid', 'inet4', 'inet6', 'vector') OR column_type LIKE '%*/' OR (collation_name REGEXP 'uca1400|nopad' AND collation_name NOT IN (${escape([...TRANSLATED_MARIADB_COLLATIONS])})))`,
   // Such a key adds a hidden column, which appears in row events.
-  `SELECT DISTINCT table_schema db, CONCAT(table_schema, '.', table_name, ' has a unique key by hash') what FROM information_schema.statistics WHERE ${IS_USER_SCHEMA} AND index_type = 'HASH' AND non_unique = 0`,
+  `SELECT DISTINCT table_schema db, table_name name, CONCAT(table_schema, '.', table_name, ' has a unique key by hash') what FROM information_schema.statistics WHERE ${IS_USER_SCHEMA} AND index_type = 'HASH' AND non_unique = 0`,
 ];
 
+const FOREIGN_KEYS = `SELECT constraint_schema db, table_name name, constraint_name foreignKey, unique_constraint_schema parentDb, referenced_table_name parent FROM information_schema.referential_constraints`;
+
+type PreflightConfig = Pick<MigrationJobConfig, "outside" | "destination" | "isOnce">;
+
+/** The check before a cutover, which the replication link runs without a mysqld of its own. */
 export async function runMigrationPreflight(
   server: ExternalServerSession,
-  { outside, destination, isOnce }: Pick<MigrationJobConfig, "outside" | "destination" | "isOnce">,
+  config: PreflightConfig,
 ): Promise<MigrationPreflightResult> {
+  const { obstacles, notes, isReadable } = await checkMigrationSource(server, config);
+  if (!isReadable) return { obstacles, notes };
+  return {
+    obstacles: [...obstacles, ...(await checkHashFunctions(server, config.destination))],
+    notes,
+  };
+}
+
+/** `isReadable` is false if the source's version or the account's privileges rule out any further check. */
+export async function checkMigrationSource(
+  server: ExternalServerSession,
+  config: PreflightConfig,
+): Promise<MigrationPreflightResult & { readonly isReadable: boolean }> {
+  const { destination, isOnce } = config;
+  const facts = await readSourceFacts(server, config);
+  const { obstacles, notes } = evaluateMigrationSource(facts, destination);
+  if (checkVersion(server.version, destination) !== undefined) return { obstacles, notes, isReadable: false };
+  const settings = compareSettings(await readSourceSettings(server), destination, { isOnce });
+  const missing = listMissingPrivileges(facts);
+  const isReadable = !missing.includes("SELECT");
+  const isPartial = missing.some((privilege) => DEFINITION_PRIVILEGES.includes(privilege));
+  return {
+    obstacles: [...obstacles, ...(isReadable ? await checkScope(server, facts, destination) : [])],
+    notes: [
+      ...(isPartial
+        ? ["The missing privileges hide part of the schema, so the next check may find more problems."]
+        : []),
+      ...settings.notes,
+      ...notes,
+    ],
+    config: settings.config,
+    isReadable,
+  };
+}
+
+const isMigratedTable = (db: string, name: string, destination: MigrationDestination): boolean =>
+  !isReservedDatabase(db) &&
+  isMigratedDatabase(db, destination) &&
+  !isExcludedObject({ kind: "TABLE", db, name }, destination);
+
+/** Finds listed databases that do not exist, and foreign keys whose parent table would be left behind. */
+async function checkScope(
+  server: ExternalServerSession,
+  { tables }: MigrationSourceFacts,
+  destination: MigrationDestination,
+): Promise<string[]> {
+  const rows = await server.queryTextRows("SELECT schema_name db FROM information_schema.schemata");
+  const available = rows.map(({ db = "" }) => db).filter((db) => !isReservedDatabase(db));
+  const unknown = destination.databases?.filter((db) => !available.includes(db)) ?? [];
+  const omitted = tables.filter(({ db, name }) => !isMigratedTable(db, name, destination));
+  const orphaned = (omitted.length === 0 ? [] : await server.queryTextRows(FOREIGN_KEYS)).filter(
+    ({ db = "", name = "", parentDb, parent }) =>
+      isMigratedTable(db, name, destination) &&
+      omitted.some((one) => one.db === parentDb && one.name === parent),
+  );
+  return [
+    ...unknown.map(
+      (db) =>
+        `The source has no database ${db} that can be migrated. Choose databases from: ${available.join(", ")}.`,
+    ),
+    ...orphaned.map(
+      ({ db, name, foreignKey, parentDb, parent }) =>
+        `The foreign key ${foreignKey} of ${db}.${name} refers to ${parentDb}.${parent}, which is not migrated, so new rows would be rejected. Migrate both tables, exclude both, or drop the foreign key.`,
+    ),
+  ];
+}
+
+async function readSourceFacts(
+  server: ExternalServerSession,
+  { outside, destination, isOnce }: PreflightConfig,
+): Promise<MigrationSourceFacts> {
   const keyOf = ({ db, name }: Readonly<Record<string, unknown>>): string => JSON.stringify([db, name]);
   const keyed = new Set((await server.rows(TABLES_WITH_UNIQUE_KEY)).map(keyOf));
   const tables = (await server.rows(TABLES)).map((row) => ({
@@ -70,14 +151,10 @@ export async function runMigrationPreflight(
   const grants = (await server.rows("SHOW GRANTS")).map((row) => String(Object.values(row)[0]));
   const strange: string[] = [];
   for (const sql of server.isMariadb ? MARIADB_FEATURE_QUERIES : [])
-    for (const { db, what } of await server.rows(sql))
-      if (isMigratedDatabase(String(db), destination)) strange.push(String(what));
+    for (const { db, name, what } of await server.rows(sql))
+      if (isMigratedTable(String(db), String(name), destination)) strange.push(String(what));
   const [variables, hasOthers] = [await server.readVariables(VARIABLES), outside.endpoints.length > 1];
-  const { obstacles, notes } = evaluateMigrationSource(
-    { variables, grants, tables, strange, isOnce, hasOthers },
-    destination,
-  );
-  return { obstacles: [...obstacles, ...(await checkHashFunctions(server, destination))], notes };
+  return { variables, grants, tables, strange, isOnce, hasOthers };
 }
 
 async function checkHashFunctions(
@@ -85,10 +162,9 @@ async function checkHashFunctions(
   destination: MigrationDestination,
 ): Promise<string[]> {
   const rule = buildHashFunctionCheck(server.version);
-  const isSupported = checkVersion(server.version, destination) === undefined;
-  if (!isSupported || compareSeries(destination.series, rule.series) < 0) return [];
+  if (compareSeries(destination.series, rule.series) < 0) return [];
   const rows = await server.queryTextRows(rule.sql);
-  const copied = rows.filter(({ db = "" }) => !isReservedDatabase(db) && isMigratedDatabase(db, destination));
+  const copied = rows.filter(({ db = "", tableName = "" }) => isMigratedTable(db, tableName, destination));
   const found = describeIncompatibleObjects(rule, copied);
   return found === undefined
     ? []
@@ -105,9 +181,7 @@ export function evaluateMigrationSource(
 ): MigrationPreflightResult {
   const versionProblem = checkVersion(facts.variables["version"] ?? "", destination);
   if (versionProblem !== undefined) return { obstacles: [versionProblem], notes: [] };
-  const tables = facts.tables.filter(
-    ({ db }) => !isReservedDatabase(db) && isMigratedDatabase(db, destination),
-  );
+  const tables = facts.tables.filter(({ db, name }) => isMigratedTable(db, name, destination));
   return {
     obstacles: [
       ...(facts.isOnce === true ? [] : checkBinaryLog(facts)),
@@ -122,9 +196,9 @@ export function evaluateMigrationSource(
 
 function checkVersion(version: string, { series }: MigrationDestination): string | undefined {
   if (isMariadbVersion(version))
-    return extractReleaseSeries(version) === "10.11"
+    return /^(10\.11|11)\./.test(version)
       ? undefined
-      : `The source runs ${version}, but replication from MariaDB supports only 10.11: import a dump instead (docs/dumps.md).`;
+      : `The source runs ${version}, but replication from MariaDB supports only 10.11 and 11.x: import a dump instead (docs/dumps.md).`;
   if (compareSeries(extractReleaseSeries(version), "5.7") < 0)
     return `The source runs MySQL ${version}: upgrade it to 5.7 first.`;
   return compareSeries(extractReleaseSeries(version), series) > 0
@@ -163,7 +237,10 @@ function checkBinaryLog(facts: MigrationSourceFacts): string[] {
       `GTIDs are disabled on the source, so only one endpoint can be used: list only the primary, or enable GTIDs. ${formatRemedy("Run these statements on the source and save the settings in its my.cnf", ["enforce_gtid_consistency=ON", ...steps])}`,
     ],
     ...Object.entries(REQUIRED_SETTINGS).map(([name, value]) => {
-      const remedy = formatRemedy("Run this on the source, then reconnect its clients", [`${name}=${value}`]);
+      const remedy = formatRemedy(
+        "Run this on the source, save the setting in its my.cnf and reconnect its clients",
+        [`${name}=${value}`],
+      );
       return [variables[name] !== value, `${name} is ${variables[name]} on the source. ${remedy}`] as const;
     }),
   ];
@@ -183,19 +260,26 @@ function checkNameCase(
       ];
 }
 
-/** Without the last three privileges, views, triggers and events would be omitted silently. */
-const REQUIRED_PRIVILEGES = ["REPLICATION SLAVE", "SELECT", "LOCK TABLES", "SHOW VIEW", "TRIGGER", "EVENT"];
+/** Without these privileges, objects would be omitted silently. */
+const DEFINITION_PRIVILEGES = ["SELECT", "SHOW VIEW", "TRIGGER", "EVENT"];
+const REQUIRED_PRIVILEGES = ["REPLICATION SLAVE", "LOCK TABLES", ...DEFINITION_PRIVILEGES];
 
-function checkPrivileges(facts: MigrationSourceFacts): string[] {
-  const { grants, isOnce } = facts;
-  const needed = usesPositions(facts) ? [...REQUIRED_PRIVILEGES, "REPLICATION CLIENT"] : REQUIRED_PRIVILEGES;
-  const globalGrants = grants.flatMap((line) => {
+const parseGlobalGrants = ({ grants }: MigrationSourceFacts): { rights: string[]; who: string }[] =>
+  grants.flatMap((line) => {
     const [, rights, who] = /^GRANT (.+?) ON \*\.\* TO (\S+)/.exec(line) ?? [];
     return rights === undefined || who === undefined ? [] : [{ rights: rights.split(/, ?/), who }];
   });
-  const has = new Set(globalGrants.flatMap(({ rights }) => rights));
-  if (isOnce === true) has.add("REPLICATION SLAVE");
-  const missing = has.has("ALL PRIVILEGES") ? [] : needed.filter((privilege) => !has.has(privilege));
+
+function listMissingPrivileges(facts: MigrationSourceFacts): string[] {
+  const needed = usesPositions(facts) ? [...REQUIRED_PRIVILEGES, "REPLICATION CLIENT"] : REQUIRED_PRIVILEGES;
+  const has = new Set(parseGlobalGrants(facts).flatMap(({ rights }) => rights));
+  if (facts.isOnce === true) has.add("REPLICATION SLAVE");
+  return has.has("ALL PRIVILEGES") ? [] : needed.filter((privilege) => !has.has(privilege));
+}
+
+function checkPrivileges(facts: MigrationSourceFacts): string[] {
+  const { grants } = facts;
+  const missing = listMissingPrivileges(facts);
   const revoked = grants.flatMap((line) => {
     const [, rights, db = "", who] = /^REVOKE (.+?) ON `(.+)`\.\* FROM (\S+)/.exec(line) ?? [];
     const hides =
@@ -207,7 +291,7 @@ function checkPrivileges(facts: MigrationSourceFacts): string[] {
         ]
       : [];
   });
-  const grant = `GRANT ${missing.join(", ")} ON *.* TO ${globalGrants[0]?.who ?? ""};`;
+  const grant = `GRANT ${missing.join(", ")} ON *.* TO ${parseGlobalGrants(facts)[0]?.who ?? ""};`;
   return [
     ...(missing.length === 0
       ? []
@@ -231,7 +315,7 @@ function checkEngines(tables: readonly MigrationTableFacts[]): string[] {
   return others.length === 0
     ? []
     : [
-        `Only InnoDB tables can be copied consistently. Run on the source: ${formatShortList(statements, " ")}`,
+        `Only InnoDB tables can be copied consistently. List the others in exclude.tables, or run on the source: ${statements.join(" ")}`,
       ];
 }
 
@@ -239,7 +323,7 @@ const checkMariadbFeatures = ({ strange = [] }: MigrationSourceFacts): string[] 
   strange.length === 0
     ? []
     : [
-        `MySQL does not support these MariaDB features, so change them on the source: ${formatShortList(strange, "; ")}.`,
+        `MySQL does not support these MariaDB features, so change them on the source or list their tables in exclude.tables: ${strange.join("; ")}.`,
       ];
 
 const DAY_S = 86_400;
@@ -278,8 +362,8 @@ function collectWarnings(facts: MigrationSourceFacts, { owner, users }: Migratio
       "The source does not log replicated changes. If it is a replica, use its primary instead.",
     ],
     [
-      variables["log_bin_trust_function_creators"] === "ON",
-      "The source has log_bin_trust_function_creators enabled. Set it in spec.config too, or a new function on the source may stop replication.",
+      /^11\..*mariadb/i.test(variables["version"] ?? ""),
+      "MariaDB's uca1400 collations become utf8mb4_0900 collations, in which trailing spaces are significant in comparisons.",
     ],
     [
       extractReleaseSeries(variables["version"]) === "5.7",

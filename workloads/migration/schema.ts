@@ -1,13 +1,20 @@
 /** Reads the schema of an external server's databases. */
 import { escape, escapeId } from "mysql2";
 import type { RowDataPacket } from "mysql2/promise";
+import {
+  isExcludedObject,
+  type ExcludableKind,
+  type ExcludableObject,
+} from "../../api/kinds/migrationExclusions";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import { translateMariadbCollation, translateMariadbCollations } from "../../api/mysql/mariadbCollations";
 import type { MigrationDestination } from "../../api/wire/externalServer";
+import { getErrorMessage } from "../../lib/errorMessage";
 import type { DumpedColumn } from "../backup/dump/literals";
 import { stripServerSpecificClauses } from "../backup/dump/portable";
 import { translateMariadbTableDefinition } from "./mariadb";
 import { isMigratedDatabase } from "./databaseFilter";
-import type { ExternalServerSession } from "./server";
+import { getMysqlErrno, type ExternalServerSession } from "./server";
 
 export interface QualifiedObjectName {
   readonly db: string;
@@ -21,8 +28,7 @@ export interface ExternalTableDefinition extends QualifiedObjectName {
 }
 
 /** A view, a routine, a trigger or an event. */
-export interface ExternalObjectDefinition extends QualifiedObjectName {
-  readonly kind: string;
+export interface ExternalObjectDefinition extends ExcludableObject {
   /** Assignments for the session variables with which the object was created. */
   readonly session: readonly string[];
   readonly definition: Buffer;
@@ -34,6 +40,12 @@ export interface ExternalServerSchema {
   readonly tables: readonly ExternalTableDefinition[];
   /** The stored objects, in an order in which they can be created. */
   readonly programs: readonly ExternalObjectDefinition[];
+  /** The objects that the spec excludes. */
+  readonly excluded?: readonly ExcludableObject[];
+  /** The objects whose definition the source does not show. */
+  readonly unreadable?: readonly (ExcludableObject & { readonly why: string })[];
+  /** MariaDB's stored packages, which count as procedures for exclusions. */
+  readonly packages?: readonly ExcludableObject[];
 }
 
 export const quoteQualifiedName = ({ db, name }: QualifiedObjectName): string =>
@@ -48,15 +60,16 @@ const SESSION =
 
 const NOT_SYSTEM_SCHEMA = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 const DATABASES = `SELECT schema_name db, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata ORDER BY 1`;
-const TABLES = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema ${NOT_SYSTEM_SCHEMA} ORDER BY 1, 2`;
+const TABLES = `SELECT 'TABLE' kind, table_schema db, table_name name, table_type type FROM information_schema.tables WHERE table_type <> 'VIEW' AND table_schema ${NOT_SYSTEM_SCHEMA} ORDER BY 2, 3`;
 const COLUMNS = `SELECT table_schema db, table_name name, column_name field, data_type type, column_type full, character_set_name charset FROM information_schema.columns WHERE table_schema ${NOT_SYSTEM_SCHEMA} AND IFNULL(generation_expression, '') = '' ORDER BY 1, 2, ordinal_position`;
 /** Routines come first because views may call functions. A table's triggers fire in creation order. */
 const PROGRAMS = [
-  `SELECT routine_type kind, routine_schema db, routine_name name FROM information_schema.routines ORDER BY 1, 2, 3`,
+  `SELECT routine_type kind, routine_schema db, routine_name name FROM information_schema.routines WHERE routine_type IN ('FUNCTION', 'PROCEDURE') ORDER BY 1, 2, 3`,
   `SELECT 'VIEW' kind, table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'VIEW' AND table_schema ${NOT_SYSTEM_SCHEMA} ORDER BY 2, 3`,
-  `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name FROM information_schema.triggers ORDER BY 2, action_order, 3`,
+  `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, event_object_table parent FROM information_schema.triggers ORDER BY 2, action_order, 3`,
   `SELECT 'EVENT' kind, event_schema db, event_name name FROM information_schema.events ORDER BY 2, 3`,
 ];
+const PACKAGES = `SELECT 'PROCEDURE' kind, routine_schema db, routine_name name FROM information_schema.routines WHERE routine_type = 'PACKAGE'`;
 
 type RawRow = Readonly<Record<string, Buffer | null>>;
 const readField = (row: RawRow, field: string): string => row[field]?.toString() ?? "";
@@ -64,6 +77,13 @@ const readName = (row: RawRow): QualifiedObjectName => ({
   db: readField(row, "db"),
   name: readField(row, "name"),
 });
+const readObject = (row: RawRow): ExcludableObject => ({
+  ...readName(row),
+  kind: readField(row, "kind") as ExcludableKind,
+  table: row["parent"]?.toString(),
+});
+const findDefinition = (shown: RawRow): Buffer | null | undefined =>
+  shown[Object.keys(shown).find((name) => /^(Create |SQL Original)/.test(name)) ?? ""];
 
 /** Leaves the session with the settings in SESSION. */
 export async function readExternalSchema(
@@ -71,18 +91,98 @@ export async function readExternalSchema(
   destination: MigrationDestination,
 ): Promise<ExternalServerSchema> {
   await server.rows(SESSION);
-  const query = async (sql: string): Promise<readonly RawRow[]> => {
-    const [rows] = await server.connection.query<RowDataPacket[]>({
+  const reader = new SchemaReader(server, destination);
+  const columns = groupColumns(await reader.query(COLUMNS));
+  const tables: ExternalTableDefinition[] = [];
+  // The preflight check rejects MariaDB's other table types.
+  const baseTables = (await reader.listIncluded(TABLES)).filter(
+    (row) => readField(row, "type") === "BASE TABLE",
+  );
+  for await (const { object, definition: bytes } of reader.show(baseTables)) {
+    const shown = bytes.toString("latin1");
+    const definition = Buffer.from(
+      stripServerSpecificClauses(server.isMariadb ? translateMariadbTableDefinition(shown) : shown),
+      "latin1",
+    );
+    tables.push({
+      db: object.db,
+      name: object.name,
+      definition,
+      columns: columns.get(quoteQualifiedName(object)) ?? [],
+    });
+  }
+  const programs: ExternalObjectDefinition[] = [];
+  for (const list of PROGRAMS)
+    for await (const shown of reader.show(await reader.listIncluded(list)))
+      programs.push(parseDefinition(shown));
+  return {
+    databases: (await reader.query(DATABASES)).map(buildCreateDatabase),
+    tables,
+    programs: sortViewsByDependency(programs),
+    packages: server.isMariadb ? (await reader.listIncluded(PACKAGES)).map(readObject) : [],
+    excluded: reader.excluded,
+    unreadable: reader.unreadable,
+  };
+}
+
+interface ShownObject {
+  readonly object: ExcludableObject;
+  /** The result of SHOW CREATE. */
+  readonly shown: RawRow;
+  readonly definition: Buffer;
+}
+
+/** Reads the migrated databases, and records the objects that it has to pass over. */
+class SchemaReader {
+  readonly excluded: ExcludableObject[] = [];
+  readonly unreadable: (ExcludableObject & { readonly why: string })[] = [];
+
+  constructor(
+    private readonly server: ExternalServerSession,
+    private readonly destination: MigrationDestination,
+  ) {}
+
+  async query(sql: string): Promise<readonly RawRow[]> {
+    const [rows] = await this.server.connection.query<RowDataPacket[]>({
       sql,
       typeCast: (field) => field.buffer(),
     });
-    const isWanted = (db: string): boolean => !isReservedDatabase(db) && isMigratedDatabase(db, destination);
+    const isWanted = (db: string): boolean =>
+      !isReservedDatabase(db) && isMigratedDatabase(db, this.destination);
     return rows.filter((row) => !("db" in row) || isWanted(readField(row, "db")));
-  };
-  const show = async (kind: string, what: QualifiedObjectName): Promise<RawRow> =>
-    (await query(`SHOW CREATE ${kind} ${quoteQualifiedName(what)}`))[0] ?? {};
+  }
+
+  async listIncluded(sql: string): Promise<readonly RawRow[]> {
+    const rows = await this.query(sql);
+    const isExcluded = (row: RawRow): boolean => isExcludedObject(readObject(row), this.destination);
+    this.excluded.push(...rows.filter(isExcluded).map(readObject));
+    return rows.filter((row) => !isExcluded(row));
+  }
+
+  private translate(definition: Buffer): Buffer {
+    return this.server.isMariadb
+      ? Buffer.from(translateMariadbCollations(definition.toString("latin1")), "latin1")
+      : definition;
+  }
+
+  async *show(rows: readonly RawRow[]): AsyncGenerator<ShownObject> {
+    for (const object of rows.map(readObject)) {
+      try {
+        const [shown = {}] = await this.query(`SHOW CREATE ${object.kind} ${quoteQualifiedName(object)}`);
+        const definition = findDefinition(shown);
+        if (definition) yield { object, shown, definition: this.translate(definition) };
+        else this.unreadable.push({ ...object, why: "the source hides it from the migration account" });
+      } catch (error) {
+        if (getMysqlErrno(error) === undefined) throw error;
+        this.unreadable.push({ ...object, why: getErrorMessage(error) });
+      }
+    }
+  }
+}
+
+function groupColumns(rows: readonly RawRow[]): ReadonlyMap<string, readonly DumpedColumn[]> {
   const columns = new Map<string, DumpedColumn[]>();
-  for (const row of await query(COLUMNS)) {
+  for (const row of rows) {
     const key = quoteQualifiedName(readName(row));
     const charset = row["charset"]?.toString().replace(/^utf8$/, "utf8mb3");
     const column = {
@@ -93,42 +193,18 @@ export async function readExternalSchema(
     };
     columns.set(key, [...(columns.get(key) ?? []), column]);
   }
-  const tables: ExternalTableDefinition[] = [];
-  for (const table of (await query(TABLES)).map(readName)) {
-    const shown = (await show("TABLE", table))["Create Table"]?.toString("latin1") ?? "";
-    const definition = Buffer.from(
-      stripServerSpecificClauses(server.isMariadb ? translateMariadbTableDefinition(shown) : shown),
-      "latin1",
-    );
-    tables.push({ ...table, definition, columns: columns.get(quoteQualifiedName(table)) ?? [] });
-  }
-  const programs: ExternalObjectDefinition[] = [];
-  for (const list of PROGRAMS)
-    for (const row of await query(list))
-      programs.push(parseDefinition(row, await show(readField(row, "kind"), readName(row))));
-  return {
-    databases: (await query(DATABASES)).map(buildCreateDatabase),
-    tables,
-    programs: sortViewsByDependency(programs),
-  };
+  return columns;
 }
 
 /** Names the collation explicitly, because the default changed in MySQL 8.0. */
 const buildCreateDatabase = (row: RawRow): string =>
-  `CREATE DATABASE ${escapeId(readField(row, "db"), true)} CHARACTER SET ${escape(readField(row, "charset"))} COLLATE ${escape(readField(row, "collation"))}`;
+  `CREATE DATABASE ${escapeId(readField(row, "db"), true)} CHARACTER SET ${escape(readField(row, "charset"))} COLLATE ${escape(translateMariadbCollation(readField(row, "collation")))}`;
 
 /** SQL modes of MySQL 5.7 that later versions reject. */
 const REMOVED_SQL_MODE =
   /^(NO_(AUTO_CREATE_USER|(FIELD|KEY|TABLE)_OPTIONS)|MYSQL(323|40)|DB2|MAXDB|MSSQL|ORACLE|POSTGRESQL)$/;
 
-function parseDefinition(row: RawRow, shown: RawRow): ExternalObjectDefinition {
-  const [kind, at] = [readField(row, "kind"), readName(row)];
-  const field = Object.keys(shown).find((name) => /^(Create |SQL Original)/.test(name));
-  const definition = shown[field ?? ""];
-  if (!definition)
-    throw new Error(
-      `the migration account is not allowed to read the definition of ${kind.toLowerCase()} ${quoteQualifiedName(at)}`,
-    );
+function parseDefinition({ object, shown, definition }: ShownObject): ExternalObjectDefinition {
   const modes = readField(shown, "sql_mode")
     .split(",")
     .filter((mode) => !REMOVED_SQL_MODE.test(mode));
@@ -136,9 +212,9 @@ function parseDefinition(row: RawRow, shown: RawRow): ExternalObjectDefinition {
     sql_mode: modes.join(","),
     time_zone: shown["time_zone"]?.toString() ?? "+00:00",
     character_set_client: readField(shown, "character_set_client"),
-    collation_connection: readField(shown, "collation_connection"),
+    collation_connection: translateMariadbCollation(readField(shown, "collation_connection")),
   }).map(([name, value]) => `${name}=${escape(value)}`);
-  return { ...at, kind, session, definition };
+  return { ...object, session, definition };
 }
 
 /**
@@ -167,9 +243,15 @@ export function findFirstSchemaChange(
   before: ExternalServerSchema,
   after: ExternalServerSchema,
 ): string | undefined {
-  const linesOf = ({ databases, tables, programs }: ExternalServerSchema): Map<string, string> =>
+  const linesOf = ({
+    databases,
+    tables,
+    programs,
+    unreadable = [],
+  }: ExternalServerSchema): Map<string, string> =>
     new Map([
       ...databases.map((statement) => [statement, "a database"] as const),
+      ...unreadable.map(quoteQualifiedName).map((name) => [name, name] as const),
       ...[...tables, ...programs].map((one) => {
         const definition = one.definition.toString("latin1").replace(/ AUTO_INCREMENT=\d+/, "");
         return [`${quoteQualifiedName(one)} ${definition}`, quoteQualifiedName(one)] as const;

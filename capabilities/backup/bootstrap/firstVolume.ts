@@ -6,6 +6,7 @@ import {
   bootstrapsFromExternalServer,
   bootstrapsWithData,
   bootstrapsWithSql,
+  getExternalSourceSpec,
 } from "../../../api/kinds/bootstrap";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { listDeclaredMembers } from "../../../api/kinds/members";
@@ -51,7 +52,9 @@ export type BootstrapPlanLookup =
 
 type FirstVolumeFacts = Partial<ObservedClusterState>;
 /** A finished Job is deleted after an hour (jobs.ts), and then a new one is created. */
-function describeRetry(job: string, { isSeen, isRepeated }: BootstrapJobPlan): string {
+function describeRetry(job: string, { isSeen, isRepeated, isTrial }: BootstrapJobPlan): string {
+  if (isTrial === true)
+    return `Remove checkOnly to start the copy, or delete Job ${job} to repeat the check.`;
   if (isSeen === true) return "Correct the SQL or the spec, and the Job will be retried within a minute.";
   const when = isRepeated === true ? `within ${RETRY_INTERVAL_MS / 60_000} minutes` : "after an hour";
   return `Retrying ${when}. To retry immediately, change the spec or delete Job ${job}.`;
@@ -167,7 +170,11 @@ async function runBootstrapJob(
       bootstrapResult,
     };
   await removeJob(kube, getVolumeFillJobRef(context, target));
-  return { restoring: { message: "Retrying the bootstrap Job." }, bootstrapResult };
+  // The outcome of a trial must not be shown as an error while the real copy runs.
+  return {
+    restoring: { message: "Retrying the bootstrap Job." },
+    bootstrapResult: progress.wasTrial ? {} : bootstrapResult,
+  };
 }
 
 /**
@@ -211,7 +218,9 @@ export function buildBootstrapConditions(facts: ClusterStatusContext): readonly 
   const { restoring, firstDataWait } = facts.observed;
   const reason =
     bootstrapsWithSql(spec) || bootstrapsFromExternalServer(spec) ? "InitFailed" : "RestoreFailed";
-  if (restoring?.failure !== undefined) return [stalledCondition(reason, restoring.failure)];
+  const isCheck = getExternalSourceSpec(spec)?.checkOnly === true;
+  if (restoring?.failure !== undefined)
+    return [stalledCondition(isCheck ? "CheckOnly" : reason, restoring.failure)];
   if (firstDataWait !== undefined)
     return [
       stalledCondition(

@@ -5,7 +5,11 @@
  */
 import type { V1Volume } from "@kubernetes/client-node";
 import type { InitJobConfig, InitSqlSource } from "../../../api/wire/backups";
-import { bootstrapsFromExternalServer, bootstrapsWithSql } from "../../../api/kinds/bootstrap";
+import {
+  bootstrapsFromExternalServer,
+  bootstrapsWithSql,
+  getExternalSourceSpec,
+} from "../../../api/kinds/bootstrap";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { replicatesFromExternalServer, formatExternalSourceName } from "../../../api/kinds/externalSource";
@@ -53,7 +57,7 @@ export async function reconcileBootstrapInit(
 async function planMigration(context: ReconcileContext): Promise<BootstrapPlanLookup> {
   const { cluster, observed } = context;
   const isOnce = !replicatesFromExternalServer(cluster.spec);
-  const source = (isOnce ? cluster.spec.bootstrap?.clone : cluster.spec.replicaOf) ?? {};
+  const source = getExternalSourceSpec(cluster.spec) ?? {};
   const found = await resolveExternalSource(context, source);
   if ("waitsFor" in found) return found;
   const config: MigrationJobConfig = {
@@ -71,6 +75,11 @@ async function planMigration(context: ReconcileContext): Promise<BootstrapPlanLo
     secrets: found.volumes,
     doing: `Copying the databases of ${formatExternalSourceName(source)}`,
     failed: "The initial copy failed",
+    ...(source.checkOnly === true && {
+      isTrial: true,
+      doing: `Checking ${formatExternalSourceName(source)}`,
+      failed: "The preflight check has ended",
+    }),
     version: `${cluster.metadata.generation}-${found.version}`,
   };
 }

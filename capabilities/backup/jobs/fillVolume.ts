@@ -41,6 +41,8 @@ export interface VolumeFillSource {
   readonly place: ResolvedBackupStore;
   /** The volume is created from this snapshot, so the Job only has to start mysqld on the data. */
   readonly snapshot?: ReadyVolumeSnapshot;
+  /** The Job gets an emptyDir volume instead of the claim, and reports its outcome as a failure. */
+  readonly isTrial?: true;
   /** Volumes that the Job reads in addition to its store. */
   readonly secrets: MysqldJobOptions["secrets"];
   /** The MySQL image, if it differs from the cluster's. */
@@ -77,9 +79,16 @@ export type VolumeFillProgress =
   /** `isHindered` means that the pod is blocked by something that may not resolve automatically. */
   | { readonly is: "under way"; readonly message: string; readonly isHindered?: true }
   /** `version` is the target's version when the Job was created. */
-  | { readonly is: "failed"; readonly why: string; readonly job: string; readonly version?: string };
+  | {
+      readonly is: "failed";
+      readonly why: string;
+      readonly job: string;
+      readonly version?: string;
+      readonly wasTrial?: true;
+    };
 
 const BEGUN = "begun";
+const TRIAL_VOLUME = "trial";
 
 /**
  * "none" means that there is no claim, "foreign" that this module did not create it, and "begun" that it is
@@ -148,7 +157,7 @@ async function startJob(
   const existing = await kube.get<KubeObject>(getDataClaimRef(context, instance));
   if (existing?.metadata.deletionTimestamp !== undefined)
     return { is: "under way", message: `Waiting for volume ${claim.name} to be deleted.` };
-  await kube.create({ ...made, apiVersion, kind, metadata: marked });
+  if (!filling.isTrial) await kube.create({ ...made, apiVersion, kind, metadata: marked });
   const { command, config, place: store, doing } = filling;
   const input: BackupJobInput = {
     ...getVolumeFillJobRef(context, target),
@@ -165,12 +174,14 @@ async function startJob(
     // The volume's node must also have capacity for the instance.
     resources: withDefaultResourceLimits(buildMysqlResources(cluster)),
     ...(affinity && { affinity }),
-    data: { name: "data", persistentVolumeClaim: { claimName: claim.name } },
+    data: filling.isTrial
+      ? { name: TRIAL_VOLUME, emptyDir: {} }
+      : { name: "data", persistentVolumeClaim: { claimName: claim.name } },
     dataPath: POD_PATHS.data,
     secrets: filling.secrets,
   });
   await ensureJob(kube, job, input);
-  const message = `${doing} (target volume: ${claim.name}).`;
+  const message = filling.isTrial ? `${doing}.` : `${doing} (target volume: ${claim.name}).`;
   await recordKubeEvents(
     { kube, ...(log && { log }) },
     context.cluster,
@@ -224,9 +235,16 @@ async function monitorJob(
   return buildProgress(seen, filling.doing);
 }
 
-function buildFailure({ metadata }: Job, why: string): VolumeFillProgress {
+function buildFailure({ metadata, spec }: Job, why: string): VolumeFillProgress {
+  const wasTrial = spec?.template.spec?.volumes?.some(({ name }) => name === TRIAL_VOLUME) === true;
   const version = metadata.annotations?.[ANNOTATION.generation];
-  return { is: "failed", why, job: metadata.name, ...(version !== undefined && { version }) };
+  return {
+    is: "failed",
+    why,
+    job: metadata.name,
+    ...(version !== undefined && { version }),
+    ...(wasTrial && { wasTrial }),
+  };
 }
 
 /** Deletes only a claim that this module created and that no instance has used. */

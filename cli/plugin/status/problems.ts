@@ -79,6 +79,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   AgentUnreachable: "check the network between the controller and the MySQL pods",
   RestoreFailed: FIX_REPORTED,
   InitFailed: FIX_REPORTED,
+  CheckOnly: FIX_REPORTED,
   StartupFailed: FIX_REPORTED,
   OutOfMemory: "raise spec.resources.limits.memory",
   PlainTablespaces: "encrypt or drop the listed tables",

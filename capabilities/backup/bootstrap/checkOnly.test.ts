@@ -1,0 +1,38 @@
+import { expect, test } from "vitest";
+import { BackupTestHarness } from "../../../test/kit/controller/backupHarness";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+
+const SOURCE = { endpoints: [{ host: "db" }], secretName: "old" };
+
+test("checkOnly creates no volume or instance, and removing it starts the copy without an error", async () => {
+  const harness = new BackupTestHarness();
+  const data = { username: "bW92ZXI=", password: "eA==" };
+  harness.kube.put({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "old", namespace: "retail" },
+    data,
+  } as never);
+  harness.kube.put(buildSampleCluster({ bootstrap: { clone: { ...SOURCE, checkOnly: true } } }));
+  await harness.run();
+  expect(JSON.stringify(harness.jobs())).toContain("checkOnly");
+  harness.startJobs();
+  harness.finishJob("shop-init-4b0c1a5e", { error: "found 0 problems." });
+  await harness.run();
+  expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "CheckOnly" });
+  expect(harness.condition("Stalled").message).toContain("found 0 problems. Remove checkOnly");
+  expect([harness.kube.all("PersistentVolumeClaim"), harness.listStatefulSetNames()]).toEqual([[], []]);
+
+  const checked = harness.cluster();
+  const changed = {
+    ...checked,
+    metadata: { ...checked.metadata, generation: 99 },
+    spec: { ...checked.spec, bootstrap: { clone: SOURCE } },
+  };
+  harness.kube.put(changed);
+  await harness.run();
+  await harness.run();
+  expect(harness.kube.all("PersistentVolumeClaim")).toHaveLength(1);
+  expect(JSON.stringify(harness.jobs())).not.toContain("checkOnly");
+  expect(harness.condition("Stalled").status).toBe("False");
+});

@@ -1,0 +1,242 @@
+/**
+ * Migrates a MySQL 5.7 and a MariaDB server under write load with the statements, manifest and commands that
+ * docs/migration.md prints. Neither has TLS, and each has every kind of problem (legacySource.ts). The only
+ * fixes applied are those in the first report. The sources listen on the sandbox's bridge.
+ */
+import { execFile } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { dump, load } from "js-yaml";
+import type { RowDataPacket } from "mysql2/promise";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { MySQLCluster } from "../../../../api/kinds/mysqlcluster";
+import { SANDBOX_NETWORK } from "../../../../sandbox/config";
+import { getKubectlTarget } from "../../../../sandbox/kube";
+import { connectWithCredentials, readApplicationCredentials } from "../../../kit/clients/access";
+import { deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
+import { readCluster, readInstancePods } from "../../../kit/cluster/read";
+import { buildKubectlPlugin } from "../../../kit/plugin/program";
+import { sleep, waitUntil } from "../../../kit/waits";
+import type { ExternalTestServer } from "../../../process/externalServer";
+import {
+  expectLegacySourceReport,
+  extractSourceFixes,
+  LEGACY_API_PASSWORD,
+  LEGACY_SOURCE_QUERIES,
+  startLegacySource,
+} from "../../../process/legacySource";
+import { queryPrimary } from "../../backups";
+import { E2E_NAMESPACE } from "../../sharedCluster";
+
+const MANUAL = readFileSync(join(__dirname, "../../../../docs/migration.md"), "utf8");
+const LIMIT_MS = 400_000;
+const READ_ONLY_ERROR = 1290;
+
+/** Returns the first code block in a language under a numbered step. */
+function printed(step: number, language: string): string {
+  const section = MANUAL.split("\n## ").find((one) => one.startsWith(`${step}. `));
+  const block = section?.split(`\`\`\`${language}\n`)[1]?.split("```")[0];
+  if (block === undefined) throw new Error(`step ${step} of docs/migration.md has no ${language} block`);
+  return block;
+}
+
+const readSection = (report: string, title: string): string[] =>
+  report
+    .split("\n\n")
+    .find((one) => one.startsWith(title))
+    ?.split("\n")
+    .slice(1) ?? [];
+
+let pluginDirectory: string;
+beforeAll(async () => {
+  pluginDirectory = await buildKubectlPlugin();
+}, LIMIT_MS);
+
+describe.each([
+  { series: "5.7", port: 29_657 },
+  { series: "mariadb", port: 29_658 },
+])("a legacy $series server", ({ series, port }) => {
+  const ref = { namespace: `${E2E_NAMESPACE}-from-${series.replace(".", "")}`, name: "shop" };
+  let directory: string;
+  let source: ExternalTestServer;
+  let writers: Promise<unknown[]>;
+  const acknowledged: number[] = [];
+  let lastId = 0;
+
+  const tryShell = (script: string): Promise<{ readonly code: number; readonly out: string }> =>
+    new Promise((resolve) => {
+      const { kubectl, kubeconfig } = getKubectlTarget();
+      const env = {
+        ...process.env,
+        KUBECONFIG: kubeconfig,
+        PATH: `${pluginDirectory}:${process.env["PATH"]}`,
+      };
+      const inNamespace = `kubectl() { command "${kubectl}" "$@" -n ${ref.namespace}; }\n${script}`;
+      execFile("sh", ["-ec", inNamespace], { cwd: directory, env, timeout: LIMIT_MS }, (error, out, err) => {
+        console.log(`$ ${script.trim()}\n${err}${out}`);
+        resolve({ code: error ? Number(error.code ?? 128) : 0, out });
+      }).stdin?.end();
+    });
+
+  async function shell(script: string): Promise<string> {
+    const { code, out } = await tryShell(script);
+    expect(code, script).toBe(0);
+    return out;
+  }
+
+  /** Writes to a migrated and an excluded table until the source refuses, and returns that error. */
+  async function write(): Promise<unknown> {
+    try {
+      for (; ; await sleep(250)) {
+        const id = ++lastId;
+        const connection = await source.connect("clerk");
+        try {
+          await connection.query("INSERT INTO shop.orders (id) VALUES (?)", [id]);
+          acknowledged.push(id);
+          await connection.query("INSERT INTO shop.links (id, url) VALUES (?, 'x')", [id]);
+        } finally {
+          await connection.end();
+        }
+      }
+    } catch (error) {
+      return error;
+    }
+  }
+
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), "legacy-"));
+    await deleteNamespace(ref.namespace);
+    await ensureNamespace(ref.namespace);
+    source = await startLegacySource(series, {
+      directory: join(directory, "source"),
+      port,
+      address: SANDBOX_NETWORK.host,
+    });
+    await source.run([
+      "CREATE USER clerk@localhost",
+      "GRANT INSERT ON shop.* TO clerk@localhost",
+      "CREATE USER reports@'10.%' IDENTIFIED BY 'Reports-1'",
+    ]);
+    writers = Promise.all([write(), write()]);
+  }, LIMIT_MS);
+
+  afterAll(async () => {
+    await source.close();
+    rmSync(directory, { recursive: true, force: true });
+    await deleteNamespace(ref.namespace);
+  }, LIMIT_MS);
+
+  const addPassword = (user: string, password: string) =>
+    shell(`kubectl patch secret old -p '{"stringData": {"password-${user}": "${password}"}}'`);
+
+  async function checkAndFix(): Promise<void> {
+    const account = printed(1, "sql").replace("…", "Mover-1").replace(" REQUIRE SSL", "");
+    await source.run([...account.split(";\n").filter(Boolean), "REVOKE LOCK TABLES ON *.* FROM mover"]);
+    writeFileSync(join(directory, "password.txt"), "Mover-1\n");
+    await shell(printed(1, "sh"));
+    await addPassword("reports", "Reports-1");
+
+    const manifest = load(printed(2, "yaml")) as MySQLCluster;
+    const replicaOf = {
+      ...manifest.spec.replicaOf,
+      endpoints: [{ host: SANDBOX_NETWORK.host, port }],
+      tls: { mode: "disabled" },
+    };
+    const save = (changes: object): void =>
+      writeFileSync(
+        join(directory, "shop.yaml"),
+        dump({ ...manifest, spec: { ...manifest.spec, instances: 1, ...changes } }),
+      );
+    save({ replicaOf });
+    const { code, out } = await tryShell(printed(2, "sh"));
+    const problems = readSection(out, "Problems");
+    expect(code).toBe(1);
+    expectLegacySourceReport(
+      {
+        problems,
+        warnings: readSection(out, "Warnings"),
+        automaticFixes: readSection(out, "Fixed automatically"),
+      },
+      series,
+    );
+    expect(await shell("kubectl get pvc,statefulsets -o name")).toBe("");
+
+    await source.run(extractSourceFixes(problems));
+    await addPassword("api", LEGACY_API_PASSWORD);
+    const suggested = (title: string) => (load(readSection(out, title).join("\n")) as MySQLCluster).spec;
+    save({
+      ...suggested("Recommended settings"),
+      replicaOf: { ...replicaOf, ...suggested("To leave").replicaOf },
+    });
+  }
+
+  async function copyInOneAttempt(): Promise<void> {
+    await shell(printed(3, "sh"));
+    let error: string | undefined;
+    const hasEnded = async (): Promise<boolean> => {
+      await sleep(1_000);
+      const { status } = (await readCluster(ref)) ?? {};
+      error = status?.bootstrapError;
+      if (error === undefined && status?.replicaOf?.state !== "Following")
+        throw new Error(JSON.stringify(status?.replicaOf));
+      return true;
+    };
+    await waitUntil("the cluster to replicate", hasEnded, LIMIT_MS);
+    expect(error).toBeUndefined();
+  }
+
+  async function expectSameData(): Promise<void> {
+    const ids = await queryPrimary(ref, "SELECT id FROM shop.orders WHERE id > 0 ORDER BY id");
+    expect(ids.map(({ id }) => Number(id))).toEqual(acknowledged.sort((a, b) => a - b));
+    console.log(`${series}: ${ids.length} acknowledged rows`);
+    const old = await source.connect();
+    try {
+      for (const sql of LEGACY_SOURCE_QUERIES)
+        expect.soft(await queryPrimary(ref, sql), sql).toEqual((await old.query(sql))[0]);
+    } finally {
+      old.destroy();
+    }
+  }
+
+  test(
+    "produces one report, and after its fixes migrates in one attempt with equal checksums",
+    async () => {
+      await checkAndFix();
+      await copyInOneAttempt();
+      await source.run([
+        "GRANT SELECT ON other.* TO audit@'%' IDENTIFIED BY 'Audit-1'",
+        "ALTER TABLE shop.links ADD note INT",
+        "DROP VIEW shop.broken",
+        "DROP PROCEDURE shop.best",
+      ]);
+      expect(await shell(printed(4, "sh"))).toMatch(/The data is identical.+can be promoted/s);
+      const setReadOnly = series === "mariadb" ? printed(5, "sql").replace("super_", "") : printed(5, "sql");
+      await Promise.all([shell(printed(5, "sh")), source.run([setReadOnly])]);
+      expect(await writers).toMatchObject([{ errno: READ_ONLY_ERROR }, { errno: READ_ONLY_ERROR }]);
+      await expectSameData();
+
+      const login = {
+        ...(await readApplicationCredentials(ref)),
+        user: "api",
+        password: LEGACY_API_PASSWORD,
+        database: "shop",
+      };
+      const api = await connectWithCredentials(login, (await readInstancePods(ref))[0]?.ip ?? "", 10_000);
+      try {
+        await api.query("INSERT INTO orders (id) VALUES (-1)");
+        expect((await api.query<RowDataPacket[]>("SELECT stamps FROM orders WHERE id = -1"))[0]).toEqual([
+          { stamps: 1 },
+        ]);
+        await api.query("CALL harmless()");
+        await expect(api.query("SELECT 1 FROM links")).rejects.toMatchObject({ errno: 1146 });
+      } finally {
+        api.destroy();
+      }
+      expect(
+        await shell("kubectl get mysqlclusters,secrets,services,deployments,jobs -o name"),
+      ).not.toContain("shop-check");
+    },
+    3 * LIMIT_MS,
+  );
+});

@@ -1,0 +1,133 @@
+/**
+ * Runs the whole preflight check. Its schema trial uses the server that will receive the rows, so a check that
+ * passes leaves the accounts and the empty schema in place for the copy.
+ */
+import type { MigrationJobConfig } from "../../api/wire/externalServer";
+import type { MigrationReport } from "../../api/wire/migrationReport";
+import { getErrorMessage } from "../../lib/errorMessage";
+import type { JobMysqld } from "../backup/physical/mysqld";
+import { readAccountMigrationPlan, type AccountMigrationPlan } from "./accounts";
+import { checkMigrationSource, extractReleaseSeries } from "./preflight";
+import {
+  buildMigrationReport,
+  describeSchemaScope,
+  describeTrialResult,
+  type MigrationFindings,
+} from "./report";
+import { quoteQualifiedName, readExternalSchema, type ExternalServerSchema } from "./schema";
+import { fixSchema } from "./schemaFixes";
+import { ExternalServerSession, formatEndpoint, getMysqlErrno } from "./server";
+import { nameTimeZone, readSourceSettings } from "./settings";
+import { DefinitionSession, type SchemaObject } from "./trial/definitionSession";
+import { formatRejection, formatSchemaObject } from "./trial/describeFailure";
+import { runSchemaTrial } from "./trial/schemaTrial";
+
+export interface PreparedSchema {
+  /** The schema as it was read from the source. */
+  readonly schema: ExternalServerSchema;
+  /** The triggers have been dropped again, because they must not fire for copied rows. */
+  readonly triggers: readonly SchemaObject[];
+}
+
+/** `prepared` is present only if the report has no problems. */
+export async function prepareMigrationTarget(
+  own: JobMysqld,
+  config: MigrationJobConfig,
+  endpoint: ExternalServerSession["endpoint"],
+): Promise<{ readonly report: MigrationReport; readonly prepared?: PreparedSchema }> {
+  const { outside, destination } = config;
+  const source = await ExternalServerSession.connect(outside, endpoint);
+  try {
+    const servers = { source: `${formatEndpoint(endpoint)} (${source.version})`, target: destination.series };
+    const basics = await checkMigrationSource(source, config);
+    if (!basics.isReadable) return { report: buildMigrationReport(servers, [basics]) };
+    const accounts = await readAccountMigrationPlan(source, config);
+    const { systemOffsets, instants } = await readSourceSettings(source);
+    const schema = await readExternalSchema(source, destination);
+    const { objects, fixes } = fixSchema(schema, {
+      owner: destination.owner,
+      users: accounts.names,
+      isOld: source.isMariadb || extractReleaseSeries(source.version) === "5.7",
+      systemTimeZone: nameTimeZone(systemOffsets, instants, ["SYSTEM", destination.timeZone ?? "SYSTEM"]),
+    });
+    const setup = new TargetSetup(own, accounts);
+    await setup.createAccountsAndDatabases(schema.databases);
+    const trial = await runSchemaTrial(own, {
+      objects,
+      source: (sql) => source.rows(sql),
+      grantPrivileges: () => setup.grantPrivileges(),
+    });
+    const report = buildMigrationReport(servers, [
+      basics,
+      accounts,
+      { ...setup.findings, fixes },
+      describeSchemaScope(schema, destination),
+      describeTrialResult(trial, schema, destination.series),
+    ]);
+    if (report.problems.length > 0) return { report };
+    const triggers = objects.filter(({ kind }) => kind === "TRIGGER");
+    for (const trigger of triggers) await own.query(`DROP TRIGGER ${quoteQualifiedName(trigger)}`);
+    return { report, prepared: { schema, triggers } };
+  } finally {
+    source.close();
+  }
+}
+
+export const createTriggers = (own: JobMysqld, { triggers }: PreparedSchema): Promise<void> =>
+  DefinitionSession.use(own.socket, async (session) => {
+    for (const trigger of triggers) {
+      const error = await session.create(trigger);
+      if (error)
+        throw new Error(`failed to create the ${formatSchemaObject(trigger)} (${formatRejection(error)})`);
+    }
+  });
+
+/** An unknown column, table or routine. MySQL keeps privileges on dropped objects but cannot grant them. */
+const NO_OBJECT: ReadonlySet<number | undefined> = new Set([1054, 1146, 1305]);
+
+/** Creates what the schema's objects need, and collects the server's errors instead of stopping at them. */
+class TargetSetup {
+  private readonly obstacles: string[] = [];
+  private readonly pendingGrants: string[];
+
+  constructor(
+    private readonly own: JobMysqld,
+    private readonly accounts: AccountMigrationPlan,
+  ) {
+    this.pendingGrants = [...accounts.granted];
+  }
+
+  get findings(): MigrationFindings {
+    const notes = this.pendingGrants.map(
+      (grant) => `A grant is skipped because its object does not exist: ${grant}.`,
+    );
+    return { obstacles: this.obstacles, notes };
+  }
+
+  async createAccountsAndDatabases(databases: readonly string[]): Promise<void> {
+    const { made, names } = this.accounts;
+    for (const [at, statement] of made.entries())
+      await this.own
+        .query(statement)
+        .catch((error: unknown) => this.record(`the account ${names[at]}`, error));
+    for (const statement of databases)
+      await this.own.query(statement).catch((error: unknown) => this.record(statement, error));
+  }
+
+  async grantPrivileges(): Promise<void> {
+    for (const grant of this.pendingGrants.splice(0))
+      await this.own.query(grant).catch((error: unknown) => {
+        if (NO_OBJECT.has(getMysqlErrno(error))) this.pendingGrants.push(grant);
+        else this.record(grant, error);
+      });
+  }
+
+  private record(what: string, error: unknown): void {
+    const errno = getMysqlErrno(error);
+    if (errno === undefined) throw error;
+    const why = formatRejection({ errno, message: getErrorMessage(error) });
+    this.obstacles.push(
+      `MySQL rejects ${what} (${why}). Change it on the source, or leave it out of users or databases.`,
+    );
+  }
+}

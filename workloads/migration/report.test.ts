@@ -1,0 +1,114 @@
+/** Tests the parts of the preflight report that need no server. */
+import { describe, expect, test } from "vitest";
+import { formatMigrationReportLine, parseMigrationReportLine } from "../../api/wire/migrationReport";
+import { buildMigrationReport, summariseMigrationReport } from "./report";
+import { fixSchema } from "./schemaFixes";
+import { compareSettings, type SourceSettings } from "./settings";
+import { listDefinitionWords } from "./trial/definitionWords";
+import { formatRejection } from "./trial/describeFailure";
+
+describe("time zone and sql_mode", () => {
+  const instants = ["2027-01-15", "2027-07-15"].map((day) => Date.parse(day) / 1_000);
+  const UTC: SourceSettings = {
+    sqlMode: "",
+    timeZone: "SYSTEM",
+    instants,
+    offsets: [0, 0],
+    systemOffsets: [0, 0],
+  };
+  const offsets = [3_600, 7_200];
+
+  test.each<[string, Partial<SourceSettings>, Parameters<typeof compareSettings>[1], object]>([
+    ["accepts UTC on both sides", {}, {}, {}],
+    ["accepts another name for the same offsets", { offsets }, { timeZone: "europe/oslo" }, {}],
+    [
+      "recommends the source's named zone",
+      { offsets, timeZone: "Europe/Rome" },
+      {},
+      { default_time_zone: "Europe/Rome" },
+    ],
+    [
+      "notices that a fixed offset lacks summer time",
+      { offsets, timeZone: "Europe/Rome" },
+      { timeZone: "+01:00" },
+      { default_time_zone: "Europe/Rome" },
+    ],
+    ["recommends a fixed offset", { offsets: [-12_600, -12_600] }, {}, { default_time_zone: "-03:30" }],
+    [
+      "omits modes that the cluster cannot have",
+      { sqlMode: "STRICT_TRANS_TABLES,NO_AUTO_CREATE_USER,NO_ENGINE_SUBSTITUTION" },
+      {},
+      { sql_mode: "STRICT_TRANS_TABLES" },
+    ],
+    [
+      "expands a combined mode",
+      { sqlMode: "REAL_AS_FLOAT,PIPES_AS_CONCAT,ANSI_QUOTES,IGNORE_SPACE,ONLY_FULL_GROUP_BY,ANSI" },
+      { sqlMode: "ansi" },
+      {},
+    ],
+  ])("%s", (_, source, cluster, config) => {
+    expect(compareSettings({ ...UTC, ...source }, { sqlMode: "", ...cluster }).config).toEqual(config);
+  });
+});
+
+describe("automatic fixes", () => {
+  const fix = (...tables: (readonly [db: string, name: string, text: string])[]): string[] =>
+    fixSchema(
+      {
+        tables: tables.map(([db, name, text]) => ({ db, name, definition: Buffer.from(text), columns: [] })),
+        programs: [],
+      },
+      { owner: "app", isOld: true, systemTimeZone: "SYSTEM" },
+    ).objects.map(({ definition }) => definition.toString());
+  const check = (name: string): string => `  CONSTRAINT \`${name}\` CHECK (1)`;
+
+  test("renames only CHECK constraints that clash within a database, to names that are free", () => {
+    expect(
+      fix(["a", "ä", check("c")], ["a", "t", check("C")], ["a", "u", check("t_c")], ["b", "t", check("c")]),
+    ).toEqual(["ä_c", "t_C_2", "t_c", "c"].map(check));
+  });
+
+  test("keeps new constraint names within 64 characters", () => {
+    const long = "x".repeat(64);
+    const both = `${check("c")}\n${check("d")}`;
+    expect(fix(["a", long, both], ["a", "t", both])[0]).toBe(
+      `${check(long)}\n${check(`${long.slice(2)}_2`)}`,
+    );
+  });
+
+  test("removes storage options, but not the same text in a comment", () => {
+    expect(
+      fix([
+        "a",
+        "t",
+        ") ENGINE=InnoDB PAGE_CHECKSUM=1 COMMENT='it''s PAGE_CHECKSUM=1' `PAGE_COMPRESSED`='ON'",
+      ]),
+    ).toEqual([") ENGINE=InnoDB COMMENT='it''s PAGE_CHECKSUM=1'"]);
+  });
+});
+
+test.each([
+  ["SELECT encode (a), 'x(', `y`(1), db.z(1) -- w(\n/* v( */", true, ["ENCODE"]],
+  ["INSERT INTO area(x) SELECT area(g)", true, ["AREA"]],
+  ["SELECT 'a\\', x(p), ''", false, ["X"]],
+])("finds the function calls in %j", (sql, backslashEscapes, calls) => {
+  expect(
+    listDefinitionWords(sql, { backslashEscapes }).flatMap(({ word, isCall }) => (isCall ? [word] : [])),
+  ).toEqual(calls);
+});
+
+test("a syntax error does not reveal the strings in a definition", () => {
+  const message = "You have an error in your SQL syntax; check the manual near 'BY 'hunter2'; END' at line 3";
+  expect(formatRejection({ errno: 1064, message })).toBe('error 1064: syntax error at line 3 near "BY"');
+});
+
+test("a long report is complete in the log, and its summary fits into a termination message", () => {
+  const obstacles = Array.from({ length: 500 }, (_, at) => `The table "注文${at}"\nis rejected.`);
+  const report = buildMigrationReport({ source: "db:3306", target: "9.7" }, [{ obstacles, notes: [] }]);
+  expect(parseMigrationReportLine(`2027-01-01T00:00:00Z ${formatMigrationReportLine(report)}`)).toEqual(
+    report,
+  );
+  const error = summariseMigrationReport(report);
+  expect(error).toMatch(/^found 500 problems .+ kubectl porpoise preflight/s);
+  expect(Buffer.byteLength(JSON.stringify({ error }))).toBeLessThan(3_000);
+});

@@ -1,0 +1,139 @@
+/** Assembles the findings of the preflight check into one report. Pure. */
+import {
+  EXCLUSION_FIELD,
+  isExcludedObject,
+  listExclusions,
+  type ExcludableObject,
+} from "../../api/kinds/migrationExclusions";
+import type { MigrationDestination } from "../../api/wire/externalServer";
+import type { MigrationReport } from "../../api/wire/migrationReport";
+import { formatCount } from "../../lib/formatCount";
+import type { MigrationPreflightResult } from "./preflight";
+import type { ExternalServerSchema } from "./schema";
+import { describeTrialFailure, formatSchemaObject, isLooseGrouping } from "./trial/describeFailure";
+import type { SchemaTrialResult } from "./trial/schemaTrial";
+
+export interface MigrationFindings extends MigrationPreflightResult {
+  readonly fixes?: readonly string[];
+  /** The objects whose exclusion would remove an obstacle. */
+  readonly rejected?: readonly ExcludableObject[];
+}
+
+export function buildMigrationReport(
+  servers: Pick<MigrationReport, "source" | "target">,
+  findings: readonly MigrationFindings[],
+): MigrationReport {
+  const exclude: Record<string, string[]> = {};
+  for (const { kind, db, name } of findings.flatMap(({ rejected = [] }) => rejected)) {
+    const list = (exclude[EXCLUSION_FIELD[kind]] ??= []);
+    if (!list.includes(`${db}.${name}`)) list.push(`${db}.${name}`);
+  }
+  return {
+    ...servers,
+    problems: findings.flatMap(({ obstacles }) => obstacles),
+    warnings: findings.flatMap(({ notes }) => notes),
+    automaticFixes: findings.flatMap(({ fixes = [] }) => fixes),
+    config: Object.fromEntries(findings.flatMap(({ config = {} }) => Object.entries(config))),
+    exclude,
+  };
+}
+
+export function describeTrialResult(
+  { failures, reservedWords }: SchemaTrialResult,
+  { tables }: ExternalServerSchema,
+  series: string,
+): MigrationFindings {
+  // A trigger is fixed or excluded together with its table.
+  const reported = failures.filter(
+    ({ object, cause }) => object.kind !== "TRIGGER" || cause.is !== "dependent",
+  );
+  const excludable = reported.filter(({ cause }) => cause.is !== "needsOptionOff" && !isLooseGrouping(cause));
+  const isReserved = (name: string): boolean => reservedWords.has(name.toUpperCase());
+  const names = tables.flatMap(({ db, name, columns }) => [
+    ...(isReserved(name) ? [`${db}.${name}`] : []),
+    ...columns.filter((column) => isReserved(column.name)).map((column) => `${db}.${name}.${column.name}`),
+  ]);
+  return {
+    obstacles: reported.map((failure) => {
+      const { problem, remedy } = describeTrialFailure(failure, series);
+      return `${problem} ${remedy}.${excludable.includes(failure) ? ` ${offerExclusion(failure.object)}` : ""}`;
+    }),
+    notes:
+      names.length === 0
+        ? []
+        : [
+            `These names are reserved words in MySQL ${series}, so the application must quote them: ${names.join(", ")}.`,
+          ],
+    config: Object.fromEntries(
+      reported.flatMap(({ cause }) => (cause.is === "needsOptionOff" ? [[cause.option, "OFF"]] : [])),
+    ),
+    rejected: excludable.map(({ object }) => object),
+  };
+}
+
+const offerExclusion = ({ kind }: ExcludableObject): string =>
+  `Alternatively, list it in exclude.${EXCLUSION_FIELD[kind]}.`;
+
+/** Reports the objects that could not be read, and the consequences of the exclusions. */
+export function describeSchemaScope(
+  { programs, excluded = [], unreadable = [], packages = [] }: ExternalServerSchema,
+  destination: MigrationDestination,
+): MigrationFindings {
+  const unmatched = listExclusions(destination.exclude).filter(
+    ({ field, entry }) =>
+      !excluded.some((object) => isExcludedObject(object, { ...destination, exclude: { [field]: [entry] } })),
+  );
+  const usable = excluded.filter(({ kind }) => kind !== "TRIGGER" && kind !== "EVENT");
+  const mentions = programs
+    .filter(({ kind }) => kind !== "VIEW")
+    .flatMap((program) => {
+      const words = new Set(
+        program.definition
+          .toString()
+          .toLowerCase()
+          .match(/[\p{L}\w$]+/gu),
+      );
+      return usable
+        .filter(
+          ({ db, name }) =>
+            words.has(name.toLowerCase()) && (db === program.db || words.has(db.toLowerCase())),
+        )
+        .map(
+          (object) =>
+            `The ${formatSchemaObject(program)} mentions the excluded ${formatSchemaObject(object)}, and fails in the cluster if it uses it. Change it or exclude it too.`,
+        );
+    });
+  return {
+    obstacles: [
+      ...unreadable.map(
+        (object) =>
+          `The definition of the ${formatSchemaObject(object)} cannot be read (${object.why}). Check the object and the migration account's privileges. ${offerExclusion(object)}`,
+      ),
+      ...packages.map(
+        ({ db, name }) =>
+          `MySQL does not support the MariaDB package ${db}.${name}. Replace it with routines, or list it in exclude.routines.`,
+      ),
+    ],
+    notes: [
+      ...unmatched.map(
+        ({ field, entry }) =>
+          `The entry ${entry} in exclude.${field} matches nothing in the migrated databases. Check its spelling.`,
+      ),
+      ...mentions,
+    ],
+    rejected: [...unreadable, ...packages],
+  };
+}
+
+/** Leaves room for the closing sentence within the limits of a termination message and of the status. */
+const MAX_SUMMARY_BYTES = 2_500;
+
+/** Lists as many whole problems as fit into the cluster's status. */
+export function summariseMigrationReport({ source, problems, warnings }: MigrationReport): string {
+  const parts = [
+    `found ${formatCount(problems.length, "problem")} and ${formatCount(warnings.length, "warning")} on ${source}.`,
+  ];
+  for (const problem of problems)
+    if (Buffer.byteLength(JSON.stringify([...parts, problem])) <= MAX_SUMMARY_BYTES) parts.push(problem);
+  return `${parts.join(" ")} For the full report, run kubectl porpoise preflight with this cluster's name.`;
+}

@@ -1,0 +1,110 @@
+/** Compares the source's time zone and sql_mode with the cluster's. */
+import { escape } from "mysql2";
+import { DEFAULT_SQL_MODE } from "../../api/mysql/initialData";
+import { listTimeZoneOffsets } from "../../api/mysql/timeZones";
+import type { MigrationDestination } from "../../api/wire/externalServer";
+import type { ExternalServerSession } from "./server";
+
+export interface SourceSettings {
+  readonly sqlMode: string;
+  /** The value of `time_zone`. */
+  readonly timeZone: string;
+  /** Zones are compared by their offsets at these Unix times, because a name such as SYSTEM says nothing. */
+  readonly instants: readonly number[];
+  /** Seconds east of UTC, for `timeZone` and for the operating system's zone. */
+  readonly offsets: readonly number[];
+  readonly systemOffsets: readonly number[];
+}
+
+const WEEK_SECONDS = 7 * 86_400;
+
+export async function readSourceSettings(server: ExternalServerSession): Promise<SourceSettings> {
+  const { sql_mode: sqlMode = "", time_zone: timeZone = "SYSTEM" } = await server.readVariables([
+    "sql_mode",
+    "time_zone",
+  ]);
+  const now = Math.floor(Date.now() / 1_000);
+  const instants = Array.from({ length: 53 }, (_, week) => now + week * WEEK_SECONDS);
+  const readOffsets = async (zone: string): Promise<number[]> => {
+    const columns = instants.map((seconds, week) => {
+      const utc = `TIMESTAMP'1970-01-01 00:00:00' + INTERVAL ${seconds} SECOND`;
+      return `TIMESTAMPDIFF(SECOND, ${utc}, CONVERT_TZ(${utc}, '+00:00', ${escape(zone)})) week${week}`;
+    });
+    return Object.values(await server.row(`SELECT ${columns.join(", ")}`)).map(Number);
+  };
+  return {
+    sqlMode,
+    timeZone,
+    instants,
+    offsets: await readOffsets(timeZone),
+    systemOffsets: await readOffsets("SYSTEM"),
+  };
+}
+
+const formatOffset = (seconds = 0): string =>
+  `${seconds < 0 ? "-" : "+"}${new Date(Math.abs(seconds) * 1_000).toISOString().slice(11, 16)}`;
+
+/** Returns the first of `preferred` that has these offsets, or else another such zone. A pod's SYSTEM zone is UTC. */
+export function nameTimeZone(
+  offsets: readonly number[],
+  instants: readonly number[],
+  preferred: readonly string[],
+): string {
+  const current = formatOffset(offsets[0]);
+  const isFixed = offsets.every((offset) => offset === offsets[0]);
+  const named = listTimeZoneOffsets(instants).filter((zone) => String(zone.offsets) === String(offsets));
+  // Zones with many aliases tend to be the well-known ones.
+  const names = named.sort((a, b) => b.names.length - a.names.length).flatMap((zone) => zone.names);
+  const all = isFixed ? [current, ...names, ...(offsets[0] === 0 ? ["SYSTEM"] : [])] : names;
+  const normalise = (name: string): string => name.toLowerCase().replace(/^([+-])0(?=\d)/, "$1");
+  return preferred.find((name) => all.some((one) => normalise(one) === normalise(name))) ?? all[0] ?? current;
+}
+
+/** The modes that every supported series accepts. A cluster deliberately omits NO_ENGINE_SUBSTITUTION. */
+const PORTABLE_MODE =
+  /^(ALLOW_INVALID_DATES|ANSI_QUOTES|ERROR_FOR_DIVISION_BY_ZERO|HIGH_NOT_PRECEDENCE|IGNORE_SPACE|NO_(AUTO_VALUE_ON_ZERO|BACKSLASH_ESCAPES|DIR_IN_CREATE|UNSIGNED_SUBTRACTION|ZERO_(IN_)?DATE)|ONLY_FULL_GROUP_BY|PAD_CHAR_TO_FULL_LENGTH|PIPES_AS_CONCAT|REAL_AS_FLOAT|STRICT_(ALL|TRANS)_TABLES|TIME_TRUNCATE_FRACTIONAL)$/;
+const COMBINED_MODES: Readonly<Record<string, string>> = {
+  ANSI: "REAL_AS_FLOAT,PIPES_AS_CONCAT,ANSI_QUOTES,IGNORE_SPACE,ONLY_FULL_GROUP_BY",
+  TRADITIONAL:
+    "STRICT_TRANS_TABLES,STRICT_ALL_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO",
+};
+
+const normaliseSqlMode = (modes: string): string =>
+  [...new Set(modes.match(/\w+/g))]
+    .filter((mode) => PORTABLE_MODE.test(mode))
+    .sort()
+    .join(",");
+
+/** Pure. `config` holds the entries of `spec.config` that remove the differences. */
+export function compareSettings(
+  source: SourceSettings,
+  { timeZone = "SYSTEM", sqlMode = DEFAULT_SQL_MODE }: Pick<MigrationDestination, "timeZone" | "sqlMode">,
+  { isOnce = false } = {},
+): { readonly notes: readonly string[]; readonly config: Readonly<Record<string, string>> } {
+  const notes: string[] = [];
+  const config: Record<string, string> = {};
+  const offset = formatOffset(source.offsets[0]);
+  const zone = nameTimeZone(source.offsets, source.instants, [timeZone, source.timeZone]);
+  if (zone !== timeZone) {
+    config["default_time_zone"] = zone;
+    notes.push(
+      `The source's time zone is ${source.timeZone} (now UTC${offset}), but the cluster's is ${timeZone === "SYSTEM" ? "UTC" : timeZone}, so NOW() and TIMESTAMP columns will show different times. Set default_time_zone in spec.config to the source's zone, such as "${zone}".`,
+    );
+  }
+  // The binary log records only the word SYSTEM, so default_time_zone does not help.
+  if (!isOnce && source.timeZone === "SYSTEM" && source.offsets.some((seconds) => seconds !== 0))
+    notes.push(
+      `Replicated DDL that uses the source's SYSTEM time zone runs in UTC in the cluster. Until the cutover, run SET time_zone='${offset}' in any session that creates an event, or adds or changes a date or time column.`,
+    );
+  const sourceModes = normaliseSqlMode(source.sqlMode);
+  const clusterModes = normaliseSqlMode(
+    sqlMode.toUpperCase().replace(/\w+/g, (mode) => COMBINED_MODES[mode] ?? mode),
+  );
+  if (sourceModes !== clusterModes) {
+    config["sql_mode"] = sourceModes;
+    notes.push(
+      `The source's sql_mode differs from the cluster's ("${clusterModes}"), so the application's statements may fail or behave differently. Set sql_mode: "${sourceModes}" in spec.config.`,
+    );
+  }
+  return { notes, config };
+}
