@@ -785,6 +785,33 @@ spec:
                         internalTrafficPolicy: *serviceInternal
                         ipFamilyPolicy: *serviceFamilies
                         ipFamilies: *serviceFamilyList
+                    binlog:
+                      type: object
+                      description: >-
+                        Creates the Service <cluster>-binlog for CDC clients and external replicas. It delivers only
+                        transactions that a quorum has committed. Disabled if unset. See docs/cdc.md.
+                      x-kubernetes-validations: *serviceRules
+                      properties:
+                        enabled: { type: boolean, default: true, description: "If false, Porpoise does not create this resource." }
+                        instances:
+                          { type: integer, format: int32, minimum: 1, maximum: 9, default: 2, description: Number of gateway pods. }
+                        type:
+                          {
+                            type: string,
+                            enum: [ClusterIP, NodePort, LoadBalancer],
+                            default: ClusterIP,
+                            description: "Service type: ClusterIP, NodePort or LoadBalancer.",
+                          }
+                        annotations: *serviceAnnotations
+                        labels: *serviceLabels
+                        port: *servicePort
+                        nodePort: *serviceNodePort
+                        loadBalancerClass: *serviceClass
+                        sourceRanges: *serviceSources
+                        externalTrafficPolicy: *serviceExternal
+                        internalTrafficPolicy: *serviceInternal
+                        ipFamilyPolicy: *serviceFamilies
+                        ipFamilies: *serviceFamilyList
                     replicas:
                       type: object
                       default: {}
@@ -3066,6 +3093,14 @@ spec:
                       }
                     primary: { type: string, maxLength: 300, description: "Read-write endpoint of the primary." }
                     replicas: { type: string, maxLength: 300, description: "Read-only endpoint of the replicas." }
+                    binlog: { type: string, maxLength: 300, description: "Endpoint for CDC clients and external replicas." }
+                binlogService:
+                  type: object
+                  description: State of the pods behind the binlog Service. Omitted if the Service is disabled.
+                  properties:
+                    instances: { type: integer, format: int32, description: "Desired number of gateway pods." }
+                    ready: { type: integer, format: int32, description: "Number of ready gateway pods." }
+                    message: { type: string, maxLength: 1024, description: "Why a gateway pod cannot serve clients." }
                 proxy:
                   type: object
                   description: State of the proxy pods. Omitted if no proxy is configured.

@@ -185,6 +185,36 @@ export interface MySQLClusterSpecServicesInstances {
   readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
 }
 
+/** Creates the Service <cluster>-binlog for CDC clients and external replicas. It delivers only transactions that a quorum has committed. Disabled if unset. See docs/cdc.md. */
+export interface MySQLClusterSpecServicesBinlog {
+  /** If false, Porpoise does not create this resource. Default: true. */
+  readonly enabled?: boolean;
+  /** Number of gateway pods. Default: 2. */
+  readonly instances?: number;
+  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
+  readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
+  /** Annotations added to the Service, for example to configure a load balancer. */
+  readonly annotations?: Readonly<Record<string, string>>;
+  /** Labels added to the Service. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Service port for the MySQL protocol. Defaults to 3306. */
+  readonly port?: number;
+  /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
+  readonly nodePort?: number;
+  /** Load balancer implementation that handles the Service. */
+  readonly loadBalancerClass?: string;
+  /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
+  readonly sourceRanges?: readonly string[];
+  /** Local preserves the client's IP address and routes only to pods on the node that received the connection. */
+  readonly externalTrafficPolicy?: "Cluster" | "Local";
+  /** Local routes only to pods on the client's node. */
+  readonly internalTrafficPolicy?: "Cluster" | "Local";
+  /** Whether the Service is single-stack or dual-stack. */
+  readonly ipFamilyPolicy?: "SingleStack" | "PreferDualStack" | "RequireDualStack";
+  /** IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset, Kubernetes chooses. */
+  readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
+}
+
 /** The Service <cluster>-replicas, for reads. */
 export interface MySQLClusterSpecServicesReplicas {
   /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
@@ -221,6 +251,8 @@ export interface MySQLClusterSpecServices {
   readonly primary?: MySQLClusterSpecServicesPrimary;
   /** Creates one Service per instance, named <cluster>-<n>, for clients that need a specific instance. Disabled if unset. */
   readonly instances?: MySQLClusterSpecServicesInstances;
+  /** Creates the Service <cluster>-binlog for CDC clients and external replicas. It delivers only transactions that a quorum has committed. Disabled if unset. See docs/cdc.md. */
+  readonly binlog?: MySQLClusterSpecServicesBinlog;
   /** The Service <cluster>-replicas, for reads. */
   readonly replicas?: MySQLClusterSpecServicesReplicas;
 }
@@ -2019,6 +2051,18 @@ export interface MySQLClusterStatusEndpoints {
   readonly primary?: string;
   /** Read-only endpoint of the replicas. */
   readonly replicas?: string;
+  /** Endpoint for CDC clients and external replicas. */
+  readonly binlog?: string;
+}
+
+/** State of the pods behind the binlog Service. Omitted if the Service is disabled. */
+export interface MySQLClusterStatusBinlogService {
+  /** Desired number of gateway pods. */
+  readonly instances?: number;
+  /** Number of ready gateway pods. */
+  readonly ready?: number;
+  /** Why a gateway pod cannot serve clients. */
+  readonly message?: string;
 }
 
 /** State of the proxy pods. Omitted if no proxy is configured. */
@@ -2190,6 +2234,8 @@ export interface MySQLClusterStatus {
   readonly pending?: readonly string[];
   /** Client endpoints, as host:port. */
   readonly endpoints?: MySQLClusterStatusEndpoints;
+  /** State of the pods behind the binlog Service. Omitted if the Service is disabled. */
+  readonly binlogService?: MySQLClusterStatusBinlogService;
   /** State of the proxy pods. Omitted if no proxy is configured. */
   readonly proxy?: MySQLClusterStatusProxy;
   /** Names of the Secrets with credentials and certificates. */

@@ -55,6 +55,8 @@ export const resourceNames = {
   exporter: (c: string): string => `${c}-exporter`,
   /** The Deployment, Service, PodDisruptionBudget and NetworkPolicy of spec.proxy, and ProxySQL's Secret. */
   proxy: (c: string): string => `${c}-proxy`,
+  /** The Deployment, Service, Secret and NetworkPolicy of spec.services.binlog. */
+  binlog: (c: string): string => `${c}-binlog`,
   /** MySQLUser of spec.monitoring.queriesFrom. */
   queries: (c: string): string => `${c}-queries`,
   /** PodMonitor and PrometheusRule. */
@@ -76,6 +78,7 @@ export const listClusterSecretNames = (c: string): readonly string[] => [
   resourceNames.tlsSecret(c),
   resourceNames.agentSecret(c),
   resourceNames.proxy(c),
+  resourceNames.binlog(c),
 ];
 
 /**

@@ -42,6 +42,9 @@ const defineStandardService = (
 
 export const hasProxy = ({ proxy }: MySQLClusterSpec): boolean => (proxy?.type ?? "none") !== "none";
 
+export const hasBinlogService = ({ services }: MySQLClusterSpec): boolean =>
+  services?.binlog !== undefined && services.binlog.enabled !== false;
+
 /** The reconciler that creates a Service refers to its entry here. */
 export const SERVICE_DEFINITIONS = {
   /** The name applications are given. */
@@ -78,6 +81,15 @@ export const SERVICE_DEFINITIONS = {
         name,
         askedAt: { path: ["spec", "services", "instances"], got: name },
       })),
+    certifies: "itself",
+  },
+  /** For CDC clients and external replicas. Its pods present mysqld's certificate. */
+  binlog: {
+    of(clusterName, spec) {
+      const name = resourceNames.binlog(clusterName);
+      const askedAt = { path: ["spec", "services", "binlog"], got: name };
+      return hasBinlogService(spec) ? [{ name, askedAt }] : [];
+    },
     certifies: "itself",
   },
   /** Only members use this Service, to reach the source cluster. */

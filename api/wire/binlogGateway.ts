@@ -1,5 +1,13 @@
 /** The configuration of `backup.js binlog-gateway`, the program behind the Service `<cluster>-binlog`. */
+import { LABEL } from "../kinds/labels";
 import type { ArchiverConfig } from "./archive";
+
+export const BINLOG_GATEWAY_COMPONENT = "binlog";
+
+export const buildBinlogGatewaySelector = (clusterName: string): Record<string, string> => ({
+  [LABEL.cluster]: clusterName,
+  [LABEL.component]: BINLOG_GATEWAY_COMPONENT,
+});
 
 export interface BinlogGatewayConfig {
   readonly listen: { readonly host?: string; readonly port: number };

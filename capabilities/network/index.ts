@@ -1,4 +1,5 @@
 import type { CapabilityDefinition } from "../capability";
+import { binlogGatewayReconciler } from "./binlog/reconciler";
 import { createProxyReconciler } from "./proxy/reconciler";
 import { StaleEndpointRemover } from "./services/staleEndpointRemover";
 import { endpointsReconciler, servicesReconciler } from "./services/reconciler";
@@ -23,6 +24,7 @@ export const networkCapability: CapabilityDefinition = {
         networkPolicyReconciler,
         endpointsReconciler,
         createProxyReconciler(),
+        binlogGatewayReconciler,
       ],
       // Removing a lost pod's address cannot wait for a reconcile that is blocked on an unresponsive agent.
       background: [{ checkCluster: (key) => void deadEndpoints.checkCluster(key) }],

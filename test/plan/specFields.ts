@@ -160,6 +160,12 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
     one: { services: { instances: { enabled: true } } },
     other: { services: { instances: { enabled: false } } },
   },
+  buildCase("services.binlog", (n) => ({ services: { binlog: { ...service(n), instances: n } } })),
+  {
+    name: "services.binlog.enabled",
+    one: { services: { binlog: { enabled: true } } },
+    other: { services: { binlog: { enabled: false } } },
+  },
   buildCase("services.replicas", (n) => ({
     services: { replicas: { ...service(n), maxLag: `${n}s`, usePrimary: n === 1 ? "always" : "never" } },
   })),

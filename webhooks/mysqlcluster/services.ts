@@ -39,6 +39,7 @@ function listConfiguredServices({ services, readReplicas = [], proxy }: MySQLClu
     ...one(["spec", "services", "primary"], "services.primary", services?.primary),
     ...one(["spec", "services", "replicas"], "services.replicas", services?.replicas),
     ...one(["spec", "services", "instances"], "services.instances", services?.instances),
+    ...one(["spec", "services", "binlog"], "services.binlog", services?.binlog),
     ...readReplicas.flatMap(({ name, service }, i) =>
       one(["spec", "readReplicas", i, "service"], `readReplicas[${name}].service`, service),
     ),

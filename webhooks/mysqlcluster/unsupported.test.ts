@@ -282,10 +282,13 @@ const serviceFields = (service: string, without: readonly string[] = []) =>
 const readBy: Readonly<Record<string, readonly [string, string]>> = {
   ...FIELD_READERS,
   "services.instances.enabled": ["api/plan/services.ts", "instances.enabled"],
+  "services.binlog.enabled": ["api/plan/services.ts", "binlog.enabled"],
+  "services.binlog.instances": ["capabilities/network/binlog/deployment.ts", "binlog?.instances"],
   ...Object.fromEntries([
     ...["services.primary", "services.replicas", "readReplicas[].service"].flatMap((service) =>
       serviceFields(service),
     ),
+    ...serviceFields("services.binlog"),
     ...serviceFields("services.instances", ["nodePort"]),
   ]),
   ...Object.fromEntries(

@@ -3,6 +3,7 @@ import { hasSpecValueChanged } from "../../api/plan/diff";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { ValidationProblem } from "../../api/kinds/problem";
 import { reviewArchiveChange } from "./archive";
+import { validateBinlogService } from "./binlogService";
 import { validateImageCatalog, validateMaintenanceWindows } from "./catalog";
 import { validateServiceNameCollisions } from "./collisions";
 import { validateMysqlConfig } from "./config";
@@ -81,6 +82,7 @@ const RULES: readonly ClusterAdmissionRule[] = [
   warnUnencryptedBackups,
   validateEncryptionOptions,
   validateServices,
+  validateBinlogService,
   validateProxy,
   validatePodSettings,
   validateContainersAndVolumes,

@@ -152,6 +152,7 @@ export interface ObservedClusterState {
     /** Why a proxy pod is not running. */
     readonly trouble?: { readonly reason: string; readonly message: string };
   };
+  readonly binlogService: { readonly instances: number; readonly ready: number; readonly message?: string };
   /** The pending in-place resizes of CPU and memory. */
   readonly resizes: readonly { readonly name: string; readonly waitsFor: string }[];
   /** The API server's error, if the primary could not be published in its Service. */

@@ -84,6 +84,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   archive: { after: ["backups"], reads: ["instances"], writes: ["archive"] },
   monitoring: { writes: ["monitoring"] },
   proxy: { writes: ["proxies"] },
+  binlog: { after: ["tls", "network"], writes: ["binlogService"] },
 
   // These remove or restart pods, so requested operations go first. Scale-in needs the pools' current sizes.
   retirement: { after: ["pools", "restores"], reads: ["instances", "exchange"], writes: ["retirement"] },

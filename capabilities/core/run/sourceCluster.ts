@@ -106,7 +106,7 @@ async function readLocalSource(context: LookupContext, cluster: MySQLCluster): P
 /**
  * Porpoise must not trust an externally issued certificate on the MySQL port, and uses the admin port then.
  */
-const getSourceEndpoint = (
+export const getSourceEndpoint = (
   { metadata: { name, namespace }, spec }: MySQLCluster,
   tls: Secret,
 ): ArchiverConfig["source"] =>

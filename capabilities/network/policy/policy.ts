@@ -9,6 +9,7 @@ import type {
   V1NetworkPolicyPeer,
 } from "@kubernetes/client-node";
 import { MYSQL_ADMIN_PORT, AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import { buildBinlogGatewaySelector } from "../../../api/wire/binlogGateway";
 import { buildClusterLabels, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
@@ -50,6 +51,31 @@ export function buildProxyNetworkPolicy(
       podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "proxy" } },
       policyTypes: ["Ingress"],
       ingress: [open([write, read, split, announced], clients), open([metrics], monitoring)],
+    },
+  };
+}
+
+/** The binlog gateway also forwards to the MySQL port, so it admits the same clients. */
+export function buildBinlogGatewayNetworkPolicy(
+  { cluster, name, namespace }: ClusterLocation,
+  wanted: PolicySpec,
+): TypedKubeObject<V1NetworkPolicy> {
+  const clients = toPolicyPeers(wanted.clients);
+  const rule = { ports: [{ protocol: "TCP", port: MYSQL_PORT }], ...(clients && { from: [...clients] }) };
+  return {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "NetworkPolicy",
+    metadata: {
+      name: resourceNames.binlog(name),
+      namespace,
+      labels: buildClusterLabels(name, "network"),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
+    spec: {
+      podSelector: { matchLabels: buildBinlogGatewaySelector(name) },
+      policyTypes: ["Ingress"],
+      // A rule with an empty list of peers would admit everyone.
+      ingress: clients?.length === 0 ? [] : [rule],
     },
   };
 }

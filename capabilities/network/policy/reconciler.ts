@@ -4,12 +4,18 @@
 import { listAllowedNamespaces } from "../../../api/kinds/allowedNamespaces";
 import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import { hasBinlogService } from "../../../api/plan/services";
+import { buildBinlogGatewaySelector } from "../../../api/wire/binlogGateway";
 import type { Reconciler } from "../../core/run/reconciler";
 import { getClusterLocation, type ReconcileContext } from "../../core/run/context";
 import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
 import { deleteOwnedObject } from "../../core/run/ownedObject";
 import { areProxiesEnabledOrPresent } from "../../core/run/proxies";
-import { buildInstanceNetworkPolicy, buildProxyNetworkPolicy } from "./policy";
+import {
+  buildBinlogGatewayNetworkPolicy,
+  buildInstanceNetworkPolicy,
+  buildProxyNetworkPolicy,
+} from "./policy";
 
 export const networkPolicyReconciler: Reconciler = {
   name: "network",
@@ -31,11 +37,27 @@ async function reconcile(context: ReconcileContext): Promise<Partial<ObservedClu
   const proxies =
     isWanted && (await areProxiesEnabledOrPresent(context)) ? [buildProxyNetworkPolicy(place, wanted)] : [];
   if (proxies.length === 0) await deletePolicy(context, resourceNames.proxy(context.name));
+  const gateway =
+    isWanted && (await isGatewayEnabledOrRunning(context))
+      ? [buildBinlogGatewayNetworkPolicy(place, wanted)]
+      : [];
+  if (gateway.length === 0) await deletePolicy(context, resourceNames.binlog(context.name));
   if (!isWanted) await deletePolicy(context, resourceNames.networkPolicy(context.name));
   const policies = isWanted
-    ? [buildInstanceNetworkPolicy(place, wanted, listAllowedNamespaces(context.cluster)), ...proxies]
+    ? [
+        buildInstanceNetworkPolicy(place, wanted, listAllowedNamespaces(context.cluster)),
+        ...proxies,
+        ...gateway,
+      ]
     : [];
   return policies.length === 0 ? {} : appendNameConflicts(context, await context.applier.applyAll(policies));
+}
+
+async function isGatewayEnabledOrRunning(context: ReconcileContext): Promise<boolean> {
+  const { cluster, kube, name, namespace } = context;
+  if (hasBinlogService(cluster.spec)) return true;
+  const labels = buildBinlogGatewaySelector(name);
+  return (await kube.list({ apiVersion: "v1", kind: "Pod", namespace, labels })).length > 0;
 }
 
 const deletePolicy = (context: ReconcileContext, name: string): Promise<void> =>

@@ -1,7 +1,7 @@
 /** The reconcilers that manage the Services and check that they route to the primary. */
 import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
-import { getServiceMysqlPort, SERVICE_DEFINITIONS } from "../../../api/plan/services";
+import { getServiceMysqlPort, hasBinlogService, SERVICE_DEFINITIONS } from "../../../api/plan/services";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { formatTermPhrase } from "../../core/cluster/members/leadership";
 import type { Reconciler } from "../../core/run/reconciler";
@@ -39,6 +39,7 @@ export const servicesReconciler: Reconciler = {
     SERVICE_DEFINITIONS.pools,
     SERVICE_DEFINITIONS.proxy,
     SERVICE_DEFINITIONS.members,
+    SERVICE_DEFINITIONS.binlog,
   ],
   podsDependOnIt: true,
   reconcile: reconcileServices,
@@ -53,6 +54,9 @@ export const servicesReconciler: Reconciler = {
         service: `${resourceNames.service(name)}.${namespace}.svc:${primary}`,
         primary: `${resourceNames.primaryService(name)}.${namespace}.svc:${primary}`,
         replicas: `${resourceNames.replicasService(name)}.${namespace}.svc:${replicas}`,
+        ...(hasBinlogService(spec) && {
+          binlog: `${resourceNames.binlog(name)}.${namespace}.svc:${getServiceMysqlPort(spec.services.binlog)}`,
+        }),
       },
     };
   },

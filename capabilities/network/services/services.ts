@@ -5,10 +5,12 @@
  */
 import type { V1Service } from "@kubernetes/client-node";
 import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import { buildBinlogGatewaySelector } from "../../../api/wire/binlogGateway";
 import { LABEL, buildClusterLabels } from "../../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import {
+  hasBinlogService,
   hasProxy,
   getServiceMysqlPort,
   listMembersWithOwnService,
@@ -100,6 +102,13 @@ function buildProxyServices(place: ClusterLocation, spec: MySQLClusterSpec): Ser
   return [{ ...base, spec: { ...base.spec, selector, ports } }];
 }
 
+/** `<cluster>-binlog` routes to the binlog gateway. */
+function buildBinlogServices(place: ClusterLocation, spec: MySQLClusterSpec): Service[] {
+  if (!hasBinlogService(spec)) return [];
+  const base = buildClientService(place, resourceNames.binlog(place.name), spec.services?.binlog);
+  return [{ ...base, spec: { ...base.spec, selector: buildBinlogGatewaySelector(place.name) } }];
+}
+
 /** `<cluster>-<n>` routes to one instance, whatever its role, while its pod is ready. */
 function buildPerInstanceServices(place: ClusterLocation, spec: MySQLClusterSpec): Service[] {
   return listMembersWithOwnService(place.name, spec).map(({ name }) => {
@@ -123,6 +132,7 @@ export function buildClusterServices(
     ...buildPoolServices(place, spec),
     ...buildProxyServices(place, spec),
     ...buildPerInstanceServices(place, spec),
+    ...buildBinlogServices(place, spec),
   ];
 }
 

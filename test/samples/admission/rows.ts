@@ -59,6 +59,10 @@ export const CLUSTER_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     what: "cross-zone acknowledgements with asynchronous replication",
     says: "spec.failover.zones: requires topology raft; got async. Remove it.",
   },
+  {
+    what: "the binlog Service with asynchronous replication",
+    says: "spec.services.binlog: cannot protect consumers if a failover can lose committed transactions; got topology: async. Use topology: raft, or remove services.binlog and read from the primary.",
+  },
   ...GROUP_REPLICATION_REJECTION_ROWS,
   ...REPLICATION_SOURCE_REJECTION_ROWS,
   ...STORAGE_REJECTION_ROWS,

@@ -26,6 +26,10 @@ export const WEBHOOK_REJECTION_CASES: readonly AdmissionCase[] = [
   ...VERSION_REJECTION_CASES,
   ...REPLICATION_SOURCE_CASES,
   {
+    create: clusterFixture({ topology: "async", services: { binlog: {} } }),
+    says: "spec.services.binlog: cannot protect consumers if a failover can lose committed transactions; got topology: async. Use topology: raft, or remove services.binlog and read from the primary.",
+  },
+  {
     create: clusterFixture({ logs: { slow: {} }, config: { long_query_time: 2 } }),
     says: "spec.config.long_query_time: is already controlled by spec.logs; got 2. Remove one of the two.",
   },

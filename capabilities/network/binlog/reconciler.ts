@@ -1,0 +1,99 @@
+/** The reconciler for the pods behind `spec.services.binlog`. The MySQL pods do not depend on them. */
+import type { V1Deployment } from "@kubernetes/client-node";
+import { resourceNames } from "../../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
+import { hasBinlogService } from "../../../api/plan/services";
+import { buildBinlogGatewaySelector } from "../../../api/wire/binlogGateway";
+import type { Pod, TypedKubeObject } from "../../../lib/kube/objects";
+import { findPodProblem } from "../../core/cluster/podProblem";
+import { buildSecret, decodeSecretValue } from "../../core/cluster/secrets";
+import type { ReconcileContext } from "../../core/run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
+import { deleteOwnedObject, readOwnedObject } from "../../core/run/ownedObject";
+import type { Reconciler } from "../../core/run/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import { getSourceEndpoint } from "../../core/run/sourceCluster";
+import { buildBinlogGatewayDeployment } from "./deployment";
+
+export const binlogGatewayReconciler: Reconciler = {
+  name: "binlog",
+  rights: [
+    {
+      apiVersion: "apps/v1",
+      kinds: ["Deployment"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "creates the gateway of clusters with `spec.services.binlog`",
+    },
+  ],
+  reconcile: (context) =>
+    hasBinlogService(context.cluster.spec) ? applyGateway(context) : removeGateway(context),
+  status: ({ observed }) => ({ binlogService: observed.binlogService }),
+  comeAgainMs: (_after, { binlogService: found }) =>
+    found !== undefined && found.ready < found.instances ? REQUEUE_DEGRADED_MS : undefined,
+};
+
+const getDeploymentRef = ({ name }: ReconcileContext) => ({
+  apiVersion: "apps/v1",
+  kind: "Deployment",
+  name: resourceNames.binlog(name),
+});
+
+async function applyGateway(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const { cluster, name, secrets, settings } = context;
+  const [system, agent, tls] = [
+    resourceNames.systemSecret,
+    resourceNames.agentSecret,
+    resourceNames.tlsSecret,
+  ].map((nameOf) => secrets.get(nameOf(name)));
+  // The first reconcile of a cluster is still creating them.
+  if (!system || !agent || !tls) return {};
+  // The gateway faces clients, so it gets neither the members' login nor their private key.
+  const { username, password } = deriveLinkLogin(decodeSecretValue(system, "repl-password"));
+  const account = buildSecret(context, resourceNames.binlog(name), {
+    "repl-username": username,
+    "repl-password": password,
+    "ca.crt": decodeSecretValue(agent, "ca.crt"),
+  });
+  const wanted = buildBinlogGatewayDeployment({
+    cluster,
+    settings,
+    controlSource: getSourceEndpoint(cluster, tls),
+    internalUsers: ["username", "repl-username"].map((key) => decodeSecretValue(system, key)),
+  });
+  const foreign = await context.applier.applyAll([account, wanted]);
+  const stored = await readOwnedObject<TypedKubeObject<V1Deployment>>(context, getDeploymentRef(context));
+  const message = await findProblem(context);
+  return {
+    binlogService: {
+      instances: wanted.spec?.replicas ?? 0,
+      ready: stored?.status?.readyReplicas ?? 0,
+      ...(message !== undefined && { message }),
+    },
+    ...appendNameConflicts(context, foreign),
+  };
+}
+
+async function findProblem({
+  cluster,
+  kube,
+  name,
+  namespace,
+}: ReconcileContext): Promise<string | undefined> {
+  const { term = 0, linkAccount } = cluster.status ?? {};
+  if (term > 0 && linkAccount === undefined)
+    return "spec.services.binlog rejects all logins, because the agents are older than 0.4.0. Set spec.update.agent: now.";
+  const labels = buildBinlogGatewaySelector(name);
+  const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
+  const [problem] = pods.flatMap((pod) => findPodProblem(pod) ?? []);
+  return problem && `A pod of spec.services.binlog cannot start: ${problem.message.slice(0, 900)}`;
+}
+
+async function removeGateway(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const deployment = getDeploymentRef(context);
+  // Without the Deployment, a Secret of this name is not the gateway's. The Deployment is therefore deleted last.
+  if (!(await readOwnedObject(context, deployment))) return {};
+  await deleteOwnedObject(context, { apiVersion: "v1", kind: "Secret", name: deployment.name });
+  await deleteOwnedObject(context, deployment);
+  return {};
+}
