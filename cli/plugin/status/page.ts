@@ -45,6 +45,7 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   bootstrapError: true,
   volumes: true,
   proxy: true,
+  binlogService: true,
   commits: true,
   unavailableSince: true,
   lastFailover: true,
@@ -88,6 +89,7 @@ function buildSummaryRows(facts: ClusterWithRelatedResources, paint: TextColouri
     ...(status.commits === undefined ? [] : [["Commits", status.commits] as const]),
     ...buildReplicationSourceRows(status),
     ...buildProxyRow(status),
+    ...buildBinlogServiceRow(status),
     ["Last failover", ifReported(formatLastFailover(status, nowMs))],
     ["Recovery window", ifReported(formatRecoveryWindow(status))],
     ["Last backup", ifReported(formatLastBackup(facts))],
@@ -120,6 +122,12 @@ const formatMysqlVersion = ({ version, image }: MySQLClusterStatus): string | un
 
 const buildProxyRow = ({ proxy }: MySQLClusterStatus): readonly Row[] =>
   proxy === undefined ? [] : [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} ready`]];
+
+function buildBinlogServiceRow({ binlogService }: MySQLClusterStatus): readonly Row[] {
+  if (binlogService === undefined) return [];
+  const { ready = 0, instances = "?", message } = binlogService;
+  return [["Binlog Service", `${ready} of ${instances} ready${message === undefined ? "" : `. ${message}`}`]];
+}
 
 function formatPrimary(
   { primary, term, endpoints, unavailableSince }: MySQLClusterStatus,
