@@ -31,6 +31,7 @@ const DOCUMENTED = readDocumentedListeners();
 const POLLING = { timeout: 30_000, interval: 2_000 };
 
 const ERROR = {
+  badHandshake: 1043,
   accessDenied: 1045,
   privilegeMissing: 1227,
   routerRequiresTls: 2026,
@@ -47,6 +48,7 @@ beforeAll(async () => {
   await patchClusterSpec(SOURCE, {
     proxy: { type: "router", instances: 1 },
     monitoring: {},
+    services: { binlog: { instances: 1 } },
     backup: { stores: [{ name: "disk", pvc: { claimName: "ports-backups" } }], archive: {} },
   });
   await applyCluster(REPLICA, {
@@ -100,6 +102,7 @@ function expectedTransports(kind: string, port: number) {
     const disconnected = expect.stringMatching(/SSL|ECONNRESET|EPIPE|CONNECTION_LOST/);
     return { plainText: ERROR.accessDenied, tls12: disconnected, tls13: disconnected };
   }
+  if (kind === "binlog") return { ...enforced, tls12: ERROR.badHandshake };
   if (kind === "ProxySQL") return { ...enforced, plainText: ERROR.accessDenied };
   if (port === PROXY_PORTS.split) return { ...enforced, plainText: ERROR.routerRequiresTls };
   return port === MYSQL_ADMIN_PORT ? { ...enforced, tls13: ERROR.privilegeMissing } : enforced;
@@ -163,6 +166,7 @@ const KINDS = [
   "exporter",
   "archive",
   "link",
+  "binlog",
 ];
 
 test.each(KINDS)("%s pods listen on the documented ports and enforce the TLS rules", checkListeners);

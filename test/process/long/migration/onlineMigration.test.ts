@@ -6,7 +6,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Connection, RowDataPacket } from "mysql2/promise";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { startBinlogGateway } from "../../../kit/process/binlogGateway";
 import { parseSiteResponse } from "../../../../lib/agentClient/parseResponses";
 import type { ExternalLinkSource } from "../../../../api/wire/link";
 import {
@@ -370,9 +371,10 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
       const page = readFileSync(join(__dirname, "../../../../docs/migration.md"), "utf8");
       const [, text = ""] = /## Rolling back a migration\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
       const script = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
-      const where = `'${primary.host}', SOURCE_PORT=${MEMBER.mysql}`;
+      const gateway = await startBinlogGateway(cluster);
+      onTestFinished(() => gateway.close());
       if (isPlain) await external.run(ENABLE_GTIDS);
-      await external.run(script.replace("'shop.example.com'", where).split(";\n").filter(Boolean));
+      await external.run(script.replace("shop-binlog.example.com", gateway.host).split(";\n").filter(Boolean));
       await primary.sql("INSERT INTO app.ids VALUES ('after')");
       const old = await external.connect();
       const hasIt = async (): Promise<boolean> => {

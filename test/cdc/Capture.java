@@ -1,0 +1,18 @@
+import io.debezium.engine.DebeziumEngine;
+import io.debezium.engine.format.Json;
+import java.io.FileReader;
+import java.util.Properties;
+
+/** Runs Debezium's embedded engine and prints each change as a line of JSON. Exits if the engine gives up. */
+public class Capture {
+  public static void main(String[] args) throws Exception {
+    var properties = new Properties();
+    properties.load(new FileReader(args[0]));
+    DebeziumEngine.create(Json.class)
+        .using(properties)
+        .notifying(change -> System.out.println(change.value()))
+        .build()
+        .run();
+    System.exit(1);
+  }
+}
