@@ -16,6 +16,8 @@ export const CONDITION_REASONS = {
     "NotAdmitted",
     "SecretMissing",
     "ClusterUnavailable",
+    "NotReplicated",
+    "DiffersFromSource",
     "Suspended",
     "Checking",
     "Unreachable",

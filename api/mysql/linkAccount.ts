@@ -20,6 +20,15 @@ export const deriveLinkLogin = (replicationPassword: string): Login => ({
     .slice(0, 32),
 });
 
+/**
+ * The key with which a cluster seals generated passwords for its replica clusters (docs/adr/0058). It cannot be
+ * derived from the link account's password, which clones also receive.
+ */
+export function deriveLoginKey(replicationPassword: string): string | undefined {
+  const password = replicationPassword.trim();
+  return password === "" ? undefined : createHmac("sha256", password).update("login-key").digest("base64url");
+}
+
 /** Agents up to 0.3.0 do not create the account, so a cluster that they lead is read with the members' login. */
 export function selectSourceLogin({ status }: Pick<MySQLCluster, "status">, replication: Login): Login {
   const hasEarlierAgents = (status?.term ?? 0) > 0 && status?.linkAccount === undefined;

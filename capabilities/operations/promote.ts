@@ -21,6 +21,7 @@ import {
 import { remotePromotionProcedure, isRemotePromotion } from "./remotePromotion";
 import { migrationCutoverProcedure, isMigrationCutover } from "./cutOver";
 import type { OperationStatus, OperationStepState } from "./status";
+import { isPromotionCheck, promotionCheckProcedure } from "./promotionCheck";
 import { isForcedPromotion, forcedPromotionProcedure } from "./forcedPromotion";
 
 const SWAP_ROLES_STEP = "move spec.replicaOf";
@@ -137,6 +138,7 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
 /** The kind of promotion is recorded when the operation starts, and never changes. */
 function findRecordedProcedure(record: OperationStatus): OperationProcedure {
   if (isMigrationCutover(record)) return migrationCutoverProcedure;
+  if (isPromotionCheck(record)) return promotionCheckProcedure;
   if (isForcedPromotion(record)) return forcedPromotionProcedure;
   return isRemotePromotion(record) ? remotePromotionProcedure : plannedPromotionProcedure;
 }
@@ -144,6 +146,7 @@ function findRecordedProcedure(record: OperationStatus): OperationProcedure {
 function selectProcedure({ operation: { spec, status }, cluster }: OperationSituation): OperationProcedure {
   if (status?.phase === "Running") return findRecordedProcedure(status);
   if (replicatesFromExternalServer(cluster.spec)) return migrationCutoverProcedure;
+  if (spec.promote?.checkOnly === true) return promotionCheckProcedure;
   if (spec.promote?.mode === "forced") return forcedPromotionProcedure;
   return replicatesFromRemoteCluster(cluster.spec) ? remotePromotionProcedure : plannedPromotionProcedure;
 }

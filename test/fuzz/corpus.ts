@@ -149,6 +149,22 @@ export const MEMBER_STATUS_CORPUS = [
     options: { refused: { max_connections: "no" } },
   }),
 ];
+export const ACCOUNTS_INSPECTION_CORPUS = [
+  json({
+    isWritable: false,
+    users: [
+      {
+        owner: "west/api",
+        recordedOwner: "east/api",
+        hashes: [`$A$005$${"a".repeat(63)}`],
+        sealedLogin: "AAAA",
+      },
+    ],
+    databases: [{ owner: "west/orders", changes: "database orders made read-only" }],
+    inventory: { accounts: ["api"], databases: ["orders"], rejectedSecrets: ["app"] },
+  }),
+];
+
 export const ACCOUNTS_REPORT_CORPUS = [
   json({
     revision: "r",

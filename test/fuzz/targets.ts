@@ -14,7 +14,11 @@ import { SlowLogParser } from "../../agent/logs/slowLog";
 import { parsePeerFrame } from "../../agent/peers/frames";
 import { parseRaftMessage } from "../../agent/raftTopology/messages";
 import { step } from "../../agent/raft";
-import { parseAccountsReport, parseMemberStatusResponse } from "../../lib/agentClient/parseResponses";
+import {
+  parseAccountsInspection,
+  parseAccountsReport,
+  parseMemberStatusResponse,
+} from "../../lib/agentClient/parseResponses";
 import { formatAgentStateRecord, parseAgentStateRecord } from "../../agent/store/record";
 import { CLUSTER_INTENT_SCHEMA } from "../../api/wire/intent";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
@@ -342,6 +346,11 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     name: "accounts-reports",
     generateInput: createJsonMutator(samples.ACCOUNTS_REPORT_CORPUS),
     read: asText(parseAccountsReport),
+  },
+  {
+    name: "accounts-inspections",
+    generateInput: createJsonMutator(samples.ACCOUNTS_INSPECTION_CORPUS),
+    read: asText(parseAccountsInspection),
   },
   {
     name: "messages",

@@ -22,10 +22,10 @@ test("a forced promotion changes nothing until data loss is accepted", async () 
   expect(lines.join("\n")).toContain("irreversible: unreplicated commits are lost");
 });
 
-test("allows checkOnly only for a migration cutover", async () => {
+test("plans no change for checkOnly", async () => {
   const check = { type: "promote", promote: { checkOnly: true } } as const;
   expect(await getOperationMessages(check, REPLICA_CLUSTER)).toEqual([
-    "spec.promote.checkOnly: applies only to a migration from an external server. Remove it.",
+    "plan: promote: shop is only checked; nothing changes",
   ]);
   const spec = { replicaOf: { endpoints: [{ host: "db" }], secretName: "db" } };
   expect(await getOperationMessages(check, { spec, status: { replicaOf: { source: "db:3306" } } })).toEqual([

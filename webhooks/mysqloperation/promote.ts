@@ -14,7 +14,7 @@ const DOWNTIME_SECONDS = 1;
 export const promotionRules: OperationTypeRules = {
   ofCluster(cluster, operation) {
     const { metadata, spec, status } = cluster;
-    const { mode, checkOnly } = operation.spec.promote ?? {};
+    const { mode } = operation.spec.promote ?? {};
     // The other cluster may be lost just as the two clusters swap roles.
     const isMidPromotion =
       mode === "forced" && status?.replicaOf !== undefined && !isExternalSourceName(status.replicaOf.source);
@@ -25,12 +25,6 @@ export const promotionRules: OperationTypeRules = {
           `${metadata.name} uses delayed replication`,
           "Set replicaOf.delay: 0s first.",
         ),
-      ];
-    if (checkOnly === true && !replicatesFromExternalServer(spec))
-      return [
-        rejectField(["spec", "promote", "checkOnly"], "applies only to a migration from an external server", {
-          remedy: "Remove it.",
-        }),
       ];
     if (replicatesFromArchive(spec) && mode !== "forced")
       return [
@@ -65,6 +59,8 @@ export const promotionRules: OperationTypeRules = {
   plan({ spec }, { status, cluster }) {
     const { source = "the other cluster", lag, message } = status.replicaOf ?? {};
     if (replicatesFromExternalServer(cluster.spec)) return [describeCutover(spec, source)];
+    if (spec.promote?.checkOnly === true)
+      return [`promote: ${spec.cluster} is only checked; nothing changes`];
     if (spec.promote?.mode === "forced")
       return spec.promote.acceptDataLoss === true
         ? [

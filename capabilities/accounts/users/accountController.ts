@@ -8,6 +8,7 @@ import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
+import { replicatesFromRemoteCluster } from "../../../api/kinds/externalSource";
 import { API_VERSION } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import type { AgentClient } from "../../../lib/agentClient/client";
@@ -35,6 +36,7 @@ import { getPasswordOverlapMs } from "./policy";
 import type { PasswordRecord } from "./passwords";
 import { buildProxyLogin, ProxyAccountPublisher, type UserWithSecrets } from "./proxyAccounts";
 import { getConnectionSecretName, reconcileUserSecrets, type UserSecretsResult } from "./secrets";
+import type { ReplicatedLogin } from "./replicatedLogin";
 import { PasswordDistributor } from "./passwordDistributor";
 import { computeAccountRetryMs, classifyAccountApiFailure, type AccountApiFailure } from "./apiFailure";
 
@@ -51,7 +53,7 @@ const SECRET_CACHE_TTL_MS = 600_000;
 
 export interface AccountControllerDependencies {
   readonly kube: KubeClient;
-  readonly agents: Pick<AgentClient, "accounts" | "putAccounts" | "putPasswords">;
+  readonly agents: Pick<AgentClient, "accounts" | "putAccounts" | "putPasswords" | "inspectAccounts">;
   readonly log?: ControllerLogger;
   readonly settings: Pick<ControllerSettings, "clusterDomain">;
   readonly rules: AccountResourceValidators;
@@ -74,6 +76,7 @@ interface UserTask {
   readonly user: UserResource;
   readonly place: ClusterAccountContext;
   readonly cluster: MySQLCluster | undefined;
+  readonly replicated?: ReplicatedLogin;
 }
 
 export class AccountController {
@@ -187,14 +190,18 @@ export class AccountController {
     const { ports } = this;
     const cluster = await ports.readCluster(namespace, name);
     if (cluster === undefined && objects.length === 0) return void this.clustersWithSettings.delete(key);
-    const snapshot = { objects, cluster, place: access, now: ports.now() };
+    const isReplicated =
+      this.places.hasReplicaCluster(key) || replicatesFromRemoteCluster(cluster?.spec ?? {});
+    const snapshot = { objects, cluster, place: access, isReplicated, now: ports.now() };
     const dependencies: AccountReconcileDependencies = {
       kube: ports.kube,
       agents: ports.agents,
       rules: ports.rules,
       ...(ports.log && { log: ports.log }),
-      prepareSecrets: (user: UserResource, access: ClusterAccountContext) =>
-        this.prepareSecrets({ user, place: access, cluster }),
+      readCluster: (namespace, name) => ports.readCluster(namespace, name),
+      getLoginKey: (source) => this.places.get(source)?.loginKey,
+      prepareSecrets: (user, access, replicated) =>
+        this.prepareSecrets({ user, place: access, cluster, replicated }),
       isPrepared: (user: UserResource, access: ClusterAccountContext) =>
         this.getCachedSecrets({ user, place: access, cluster }) !== undefined,
       distributeLogins: async (access: ClusterAccountContext, accounts: readonly UserWithSecrets[]) => {
@@ -298,7 +305,7 @@ export class AccountController {
   }
 
   private buildCacheKey(
-    { user, place: access, cluster }: UserTask,
+    { user, place: access, cluster, replicated }: UserTask,
     versions: ReadonlyMap<string, string>,
     prepared: UserSecretsResult,
   ): string {
@@ -308,11 +315,12 @@ export class AccountController {
       ...[user.metadata.uid, user.spec, user.metadata.annotations?.[ANNOTATION.rotate]],
       ...[[...versions], access.authority, access.host, access.port, passwords, tls],
       this.getAcceptedHashes(user).has(next ?? ""),
+      replicated,
     ]);
   }
 
   private async prepareSecretsUncached(
-    { user, place: access, cluster }: UserTask,
+    { user, place: access, cluster, replicated }: UserTask,
     kube: SecretsClient,
   ): Promise<UserSecretsResult> {
     const { settings, now } = this.ports;
@@ -335,6 +343,7 @@ export class AccountController {
       overlapMs: getPasswordOverlapMs(passwords),
       inMysql: this.getAcceptedHashes(user),
       hasCertificate: versions.get(getClientCertificateSecretName(user)) !== "",
+      replicated,
       ...this.getPreviousRecord(user),
     };
     return reconcileUserSecrets({ ...context, isNew }, user).catch((error: unknown) => {

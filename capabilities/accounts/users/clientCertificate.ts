@@ -35,6 +35,8 @@ export interface ClientCertificateContext {
   readonly tls: MySQLCluster["spec"]["tls"];
   /** True if the Secret is known to exist. */
   readonly isThere: boolean;
+  /** On a replica cluster: the subject that the source has chosen, in MySQL's format. */
+  readonly requiredSubject?: string;
 }
 
 export interface ClientCertificate {
@@ -80,8 +82,8 @@ async function issueIfDue(
   };
   const found = await inspectCertificate(existing.certificate, signer.certificate);
   const known = found && parseAccountCommonName(found.subject, getAccountName(user));
-  const isGood = known !== undefined && !findCertificateRenewalReason(found, [], { now, renewBeforeMs });
-  const commonName = known ?? `${getAccountName(user)}.${randomBytes(12).toString("hex")}`;
+  const commonName = chooseCommonName(context, getAccountName(user), known);
+  const isGood = known === commonName && !findCertificateRenewalReason(found, [], { now, renewBeforeMs });
   const validity = isGood && found ? found : computeValidityFromMs(lifeMs, now);
   const names = { commonName, dnsNames: [dnsName(user)], usages: ["client"] as const };
   const pair = isGood ? existing : await issueCertificate(signer, { ...names, ...validity });
@@ -92,6 +94,15 @@ async function issueIfDue(
   });
   return { subject: `/CN=${commonName}`, renewMs: validity.notAfter.getTime() - renewBeforeMs };
 }
+
+const chooseCommonName = (
+  { requiredSubject = "" }: ClientCertificateContext,
+  account: string,
+  known: string | undefined,
+): string =>
+  parseAccountCommonName(requiredSubject.slice(1), account) ??
+  known ??
+  `${account}.${randomBytes(12).toString("hex")}`;
 
 /** Returns the common name, such as "orders-api.5f0c…", if the certificate was issued for this account. */
 function parseAccountCommonName(subject: string, account: string): string | undefined {

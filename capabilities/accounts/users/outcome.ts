@@ -22,6 +22,8 @@ export interface AccountReconcileOutcome {
   /** Set if the user must intervene. */
   readonly isStuck?: true;
   readonly hosts?: readonly string[];
+  /** If absent, these fields of the status stay as they are. */
+  readonly replication?: Pick<Status, "replicatedFrom" | "counterpart">;
 }
 
 /** The limit in the CRD schema. */
@@ -69,14 +71,25 @@ export function buildOutcomeFromAgentState(
     state.state === "absent"
       ? [`${what} does not exist in MySQL.`, why].flatMap((one) => one ?? []).join(" ")
       : `${what} exists in MySQL and matches the spec.`;
-  return { phase: "Ready", reason: HEALTHY_REASON, message, hosts };
+  return { phase: "Ready", reason: HEALTHY_REASON, message, hosts, replication: {} };
 }
 
 type Status = NonNullable<AccountResource["status"]>;
 
+function withReplication(status: Status, replication: AccountReconcileOutcome["replication"]): Status {
+  if (!replication) return status;
+  const { replicatedFrom: _source, counterpart: _counterpart, ...others } = status;
+  const { replicatedFrom, counterpart } = replication;
+  return {
+    ...others,
+    ...(replicatedFrom !== undefined && { replicatedFrom }),
+    ...(counterpart !== undefined && { counterpart }),
+  };
+}
+
 export function buildAccountResourceStatus(
   object: AccountResource,
-  { phase, reason, message, isStuck, hosts }: AccountReconcileOutcome,
+  { phase, reason, message, isStuck, hosts, replication }: AccountReconcileOutcome,
   { now, prepared }: { readonly now: Date; readonly prepared?: UserSecretsResult },
 ): Status {
   const { status = {}, metadata } = object;
@@ -95,7 +108,7 @@ export function buildAccountResourceStatus(
     (list, one) => setCondition(list, { ...one, observedGeneration }, formatRfc3339(now)),
     known,
   );
-  const common = { ...status, phase, observedGeneration, conditions };
+  const common = { ...withReplication(status, replication), phase, observedGeneration, conditions };
   if (!isUserResource(object)) return { ...common, name: getDatabaseName(object) };
   const login = prepared && "secret" in prepared ? prepared : undefined;
   return {

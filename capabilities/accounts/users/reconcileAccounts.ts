@@ -13,7 +13,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
-import { KubeError, type KubeClient } from "../../../lib/kube/port";
+import { KubeError } from "../../../lib/kube/port";
 import { emitRecordEvent, removeRecordFinalizer } from "../../core/records/store";
 import type { ReconcileResult } from "../../core/run/queue";
 import { hasClusterAccountSettings, type ClusterAccountContext } from "./reconciler";
@@ -54,12 +54,23 @@ import {
   findResolvedAccountDrops,
 } from "./pendingDrops";
 import { planAccountHandover } from "./handover";
+import {
+  observeReplicatedAccounts,
+  type ReplicatedAccountDependencies,
+  type ReplicatedResource,
+} from "./replicatedAccounts";
+import type { ReplicatedLogin } from "./replicatedLogin";
+import { buildReplicatedOutcome } from "./replicatedOutcome";
 
-export interface AccountReconcileDependencies extends AccountSyncDependencies {
-  readonly kube: KubeClient;
+export interface AccountReconcileDependencies extends AccountSyncDependencies, ReplicatedAccountDependencies {
+  readonly agents: AccountSyncDependencies["agents"] & ReplicatedAccountDependencies["agents"];
   readonly rules: AccountResourceValidators;
   /** Brings a user's Secrets up to date. */
-  prepareSecrets(user: UserResource, access: ClusterAccountContext): Promise<UserSecretsResult>;
+  prepareSecrets(
+    user: UserResource,
+    access: ClusterAccountContext,
+    replicated?: ReplicatedLogin,
+  ): Promise<UserSecretsResult>;
   /** Returns true if the user's Secrets are known to be up to date. */
   isPrepared(user: UserResource, access: ClusterAccountContext): boolean;
   /** Gives the logins to every member and proxy, before the accounts are created. */
@@ -78,23 +89,37 @@ export interface ClusterAccountsSnapshot {
   readonly objects: readonly AccountResource[];
   readonly cluster: MySQLCluster | undefined;
   readonly place: ClusterAccountContext | undefined;
+  /** Whether another cluster replicates from this one. */
+  readonly isReplicated: boolean;
   readonly now: Date;
 }
 
 /** Applies while the agent is still working or a rotation is in progress. */
 const POLL_INTERVAL_MS = 1_000;
 const AGENT_RETRY_MS = 5_000;
+/** No watch reports that an account has been replicated. */
+const REPLICATION_POLL_MS = 5_000;
 
 export async function reconcileClusterAccounts(
   ports: AccountReconcileDependencies,
   snapshot: ClusterAccountsSnapshot,
 ): Promise<ReconcileResult | undefined> {
-  const { objects, cluster, place: access, now } = snapshot;
-  const { told: blocked, open: found, done } = classifyAccountResources(objects, cluster, ports.rules);
+  const { objects, cluster, place: access, isReplicated, now } = snapshot;
+  const leftToSource = new Set(objects.filter((one) => isDeletedOnReplica(one, access)));
+  const {
+    told: blocked,
+    open: found,
+    done,
+  } = classifyAccountResources(
+    objects.filter((one) => !leftToSource.has(one)),
+    cluster,
+    ports.rules,
+  );
   const runner = new AccountBatchRunner(
     (object, failure) => reportFailure(ports, object, { trouble: failure, now }),
     ports.log,
   );
+  await runner.runEach([...leftToSource], (object) => releaseResource(ports, object));
   const left = done.filter(needsDeferredAccountDrop);
   const unrecorded = recordPendingAccountDrops(ports.kube, left);
   await runner.runEach(done, async (object) => {
@@ -102,8 +127,8 @@ export async function reconcileClusterAccounts(
       await warnAccountNotDropped(ports, object);
     await releaseResource(ports, object);
   });
-  const request = { objects, place: access, isPaused: cluster?.spec.paused === true };
-  await removeFirst(ports, found, request);
+  const request = { objects, place: access, cluster, isReplicated };
+  if (access?.source === undefined) await removeFirst(ports, found, request);
   const outcomes = new Map(blocked);
   await runner.runEach([...outcomes.keys()], async (object) => {
     const outcome = outcomes.get(object);
@@ -111,13 +136,63 @@ export async function reconcileClusterAccounts(
   });
   if (found.length === 0 && objects.length > 0 && !hasClusterAccountSettings(access)) return runner.finish();
   const open = await runner.runEach(found, (object) => ensureFinalizer(ports, object));
-  const prepared = await prepareAll(ports, runner, { open, place: access });
+  const replicated = await observeReplicatedAccounts(ports, snapshot, open);
+  const prepared = await prepareAll(ports, runner, { open, place: access }, replicated);
   const accounts = open
     .filter(isUserResource)
     .map((user) => ({ user, login: prepared.get(getAccountResourceKey(user)) }));
   if (access) await ports.distributeLogins(access, accounts);
+  const polling = await reportReplicated(ports, runner, { open, prepared, now }, replicated);
+  if (access?.source !== undefined) return runner.finish() ?? polling;
+  const own = open.filter((one) => !replicated.has(getAccountResourceKey(one)));
+  const result = await applyResources(ports, runner, snapshot, { ...request, open: own, prepared });
+  return polling ?? result;
+}
+
+/** The source cluster decides what exists, so such a deletion drops nothing, not even after a promotion. */
+const isDeletedOnReplica = (
+  { metadata, status }: AccountResource,
+  access: ClusterAccountContext | undefined,
+): boolean =>
+  metadata.deletionTimestamp !== undefined &&
+  (access?.source !== undefined || (!access?.leader && status?.replicatedFrom !== undefined));
+
+async function reportReplicated(
+  ports: AccountReconcileDependencies,
+  runner: AccountBatchRunner,
+  { open, prepared, now }: Pick<AccountSyncRequest, "open" | "prepared"> & { readonly now: Date },
+  replicated: ReadonlyMap<string, ReplicatedResource>,
+): Promise<ReconcileResult | undefined> {
+  if (replicated.size === 0) return undefined;
+  let requeueAfterMs = Infinity;
+  await runner.runEach(open, async (object) => {
+    const observed = replicated.get(getAccountResourceKey(object));
+    if (!observed) return;
+    const login = prepared.get(getAccountResourceKey(object));
+    const outcome = buildReplicatedOutcome(object, observed, login);
+    if (observed.isPromoted) requeueAfterMs = POLL_INTERVAL_MS;
+    else if (
+      observed.waitsFor !== undefined ||
+      (outcome.phase !== "Ready" && observed.login.isExpected === true)
+    )
+      requeueAfterMs = Math.min(requeueAfterMs, REPLICATION_POLL_MS);
+    // A failover within the replica cluster does not affect its accounts.
+    if (observed.waitsFor !== undefined && !observed.isPromoted && isUpToDate(object)) return;
+    await updateStatus(ports, object, { outcome, now, login });
+  });
+  return requeueAfterMs < Infinity ? { requeueAfterMs } : undefined;
+}
+
+async function applyResources(
+  ports: AccountReconcileDependencies,
+  runner: AccountBatchRunner,
+  snapshot: ClusterAccountsSnapshot,
+  request: AccountSyncRequest,
+): Promise<ReconcileResult | undefined> {
+  const { cluster, objects, now } = snapshot;
+  const { open, prepared } = request;
   const handover = cluster && planAccountHandover(cluster, objects);
-  const syncResult = await syncAccountsWithAgent(ports, { ...request, open, prepared, handover });
+  const syncResult = await syncAccountsWithAgent(ports, { ...request, handover });
   if ("report" in syncResult) await handleReport(ports, snapshot, syncResult.report);
   const states =
     "report" in syncResult ? indexStates(syncResult.report) : new Map<string, DeclaredObjectState>();
@@ -180,16 +255,17 @@ async function prepareAll(
   ports: AccountReconcileDependencies,
   runner: AccountBatchRunner,
   { open, place: access }: Pick<AccountSyncRequest, "open" | "place">,
+  replicated: ReadonlyMap<string, ReplicatedResource>,
 ): Promise<ReadonlyMap<string, UserSecretsResult>> {
   const prepared = new Map<string, UserSecretsResult>();
   if (!access) return prepared;
   const users = open
     .filter(isUserResource)
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  await runner.runEach(
-    users,
-    async (user) => void prepared.set(getAccountResourceKey(user), await ports.prepareSecrets(user, access)),
-  );
+  await runner.runEach(users, async (user) => {
+    const key = getAccountResourceKey(user);
+    prepared.set(key, await ports.prepareSecrets(user, access, replicated.get(key)?.login));
+  });
   return prepared;
 }
 

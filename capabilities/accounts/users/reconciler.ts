@@ -7,6 +7,9 @@ import type { AccountsReport } from "../../../api/wire/accountsReport";
 import { usesExternalCertificate } from "../../../api/plan/effectiveOptions";
 import type { PasswordPolicy, DesiredLogin } from "../../../api/wire/users";
 import { resourceNames } from "../../../api/kinds/names";
+import { isExternalSourceName } from "../../../api/kinds/externalSource";
+import { deriveLoginKey } from "../../../api/mysql/linkAccount";
+import { decodeSecretValue } from "../../core/cluster/secrets";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import { ACCOUNT_PERMISSIONS } from "./resources";
 import { buildPasswordPolicy } from "./policy";
@@ -55,6 +58,12 @@ export interface ClusterAccountContext {
   readonly proxied?: string;
   /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
   readonly behindRouter?: true;
+  /** Set while this is a replica cluster: the source, as in `status.replicaOf.source`. */
+  readonly source?: string;
+  /** The cluster that has consented to be this one's source, now or after a switchover. */
+  readonly peer?: string;
+  /** Seals generated passwords for replica clusters. */
+  readonly loginKey?: string;
 }
 
 /** True if the cluster needs an account reconcile even without MySQLUsers or MySQLDatabases. */
@@ -78,6 +87,13 @@ export class ClusterAccountRegistry {
     const before = this.contexts.get(cluster);
     this.contexts.set(cluster, access);
     if (fingerprintContext(before) !== fingerprintContext(access)) this.onChange(cluster);
+    if (access.peer !== undefined && access.peer !== before?.peer && this.contexts.has(access.peer))
+      this.onChange(access.peer);
+  }
+
+  /** Whether a cluster in this Kubernetes cluster last had this one as its source. */
+  hasReplicaCluster(cluster: string): boolean {
+    return [...this.contexts.values()].some(({ peer }) => peer === cluster);
   }
 
   readonly secrets = new RecreatedSecretTracker();
@@ -104,7 +120,19 @@ function fingerprintContext(access: ClusterAccountContext | undefined): string {
   const { leader, members, authority, host, port, policy, logins, withdrawn, proxied, behindRouter } =
     access ?? {};
   const agents = [leader?.address.ip, leader?.leadership, members];
-  return JSON.stringify([...agents, authority, host, port, policy, logins, withdrawn, proxied, behindRouter]);
+  const site = [access?.source, access?.peer, access?.loginKey];
+  return JSON.stringify([
+    ...agents,
+    ...site,
+    authority,
+    host,
+    port,
+    policy,
+    logins,
+    withdrawn,
+    proxied,
+    behindRouter,
+  ]);
 }
 
 export const createAccountAccessReconciler = (registry: ClusterAccountRegistry): Reconciler => ({
@@ -123,6 +151,7 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
         context,
         context.observed.applicationHost ?? (await readApplicationHost(context)),
       ),
+      ...describeSiteRole(context),
       ...(withdrawn.length > 0 && { withdrawn }),
       ...(policy && { policy }),
       ...(logins.length > 0 && { logins }),
@@ -133,6 +162,25 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
     return {};
   },
 });
+
+function describeSiteRole({
+  observed: { site },
+  members,
+  secrets,
+  name,
+}: ReconcileContext): Pick<ClusterAccountContext, "source" | "peer" | "loginKey"> {
+  const loginKey = deriveLoginKey(
+    decodeSecretValue(secrets.get(resourceNames.systemSecret(name)), "repl-password"),
+  );
+  if (!site || isExternalSourceName(site.name)) return { loginKey };
+  const { phase } = members.leader?.site ?? {};
+  const isReplica = phase === "follows" || phase === "returns" || site.followed.begins === true;
+  return {
+    loginKey,
+    source: isReplica ? site.name : undefined,
+    peer: site.followed.clusterId === undefined ? undefined : site.name,
+  };
+}
 
 const joinLoginSecretVersions = ({ secrets, name }: ReconcileContext): string =>
   [resourceNames.appSecret(name), resourceNames.rootSecret(name)]

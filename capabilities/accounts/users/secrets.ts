@@ -35,7 +35,9 @@ import {
   stagePasswordEdit,
   type ObservedPasswordState,
   type PasswordRecord,
+  type PasswordRotationState,
 } from "./passwords";
+import { followReplicatedLogin, type ReplicatedLogin } from "./replicatedLogin";
 import { getUserLabelValue } from "./userLabel";
 
 export interface UserSecretsContext {
@@ -59,6 +61,8 @@ export interface UserSecretsContext {
   readonly tls: Certificates["tls"];
   /** Whether there is a Secret with a client certificate. */
   readonly hasCertificate: boolean;
+  /** Set while the account is replicated from another cluster, which then decides the password. */
+  readonly replicated?: ReplicatedLogin;
 }
 
 export interface PreparedUserLogin {
@@ -72,6 +76,8 @@ export interface PreparedUserLogin {
   readonly dueMs?: number;
   /** The client certificate's subject in MySQL's format. */
   readonly subject?: string;
+  /** On a replica cluster: the desired password is the current one of the replicated account. */
+  readonly matchesSource?: boolean;
   /** Set if the Secrets could not be updated. The account then keeps its previous passwords. */
   readonly trouble?: AccountApiFailure;
 }
@@ -113,17 +119,28 @@ export async function reconcileUserSecrets(
     return buildSecretProblem(
       `The password in Secret ${passwordRef?.secretName ?? name} is too short. Set one with at least ${minLength} characters, as the cluster's spec.passwords.policy.minLength requires.`,
     );
+  if (!stored && awaitsSharedPassword(context, user))
+    return {
+      reason: "NotReplicated",
+      message: `Waiting for the source cluster to share the password for Secret ${name} (docs/disaster-recovery.md).`,
+    };
   return withCertificate(context, user, () =>
     updateConnectionSecret(context, { user, name, stored }, suppliedPassword),
   );
 }
+
+const awaitsSharedPassword = ({ replicated }: UserSecretsContext, { spec }: UserResource): boolean =>
+  spec.password === undefined && replicated?.isExpected === true && replicated.shared === undefined;
 
 async function withCertificate(
   context: UserSecretsContext,
   user: UserResource,
   prepareLogin: () => Promise<PreparedUserLogin>,
 ): Promise<UserSecretsResult> {
-  const certificate = await reconcileClientCertificate({ ...context, isThere: context.hasCertificate }, user);
+  const certificate = await reconcileClientCertificate(
+    { ...context, isThere: context.hasCertificate, requiredSubject: context.replicated?.subject },
+    user,
+  );
   if (typeof certificate === "string") return buildSecretProblem(certificate);
   const login = await prepareLogin();
   if (!certificate) return login;
@@ -136,14 +153,16 @@ async function updateConnectionSecret(
   target: UserSecretTarget,
   suppliedPassword?: string,
 ): Promise<PreparedUserLogin> {
-  const { kube, now, cluster, authority, host, port, passwords } = context;
-  const { user, name, stored } = target;
+  const { now, passwords, replicated } = context;
+  const { user, stored } = target;
   const makePassword = createPasswordGenerator(passwords);
   const storedPassword = decodeSecretValue(stored, "password");
-  const found = stagePasswordEdit(
-    readPasswordState(context, stored, suppliedPassword ?? (storedPassword || makePassword())),
-    context,
-  );
+  const observed = readPasswordState(context, stored, suppliedPassword ?? (storedPassword || makePassword()));
+  if (replicated) {
+    const followed = followReplicatedLogin(observed, replicated, context);
+    return { ...(await publishLogin(context, target, followed)), matchesSource: followed.matchesSource };
+  }
+  const found = stagePasswordEdit(observed, context);
   const overlapMs = getEffectiveOverlapMs(context, user, found.record);
   const dueMs = suppliedPassword === undefined ? getRotationDueMs(user, found.record, passwords) : undefined;
   const { password, next, record } = advancePasswordRotation(found, {
@@ -153,6 +172,18 @@ async function updateConnectionSecret(
     isDue: dueMs !== undefined && now.getTime() >= dueMs,
     isKnown: context.inMysql.has(found.record.hashes[1] ?? ""),
   });
+  const login = await publishLogin(context, target, { password, next, record });
+  if (hadPasswordBefore(target, suppliedPassword) && !record.next && password !== storedPassword)
+    await emitPasswordChangeEvent(context, target, { record, overlapMs });
+  return { ...login, ...(dueMs !== undefined && { dueMs }) };
+}
+
+async function publishLogin(
+  { kube, cluster, authority, host, port }: UserSecretsContext,
+  target: UserSecretTarget,
+  { password, next, record }: PasswordRotationState,
+): Promise<PreparedUserLogin> {
+  const { user, name } = target;
   const login = { username: getAccountName(user), password, database: findDefaultDatabase(user.spec) };
   const needsTls = requiresTls(user);
   const values = buildConnectionSecretValues({ ...login, cluster, authority, host, port, needsTls });
@@ -161,11 +192,9 @@ async function updateConnectionSecret(
     ...(next !== undefined && { [NEXT_PASSWORD_KEY]: next }),
   };
   await writeUserSecret(kube, target, { ...values, ...kept });
-  if (hadPasswordBefore(target, suppliedPassword) && !record.next && password !== storedPassword)
-    await emitPasswordChangeEvent(context, target, { record, overlapMs });
   const known = needsTls ? {} : mapHashesToPasswords(record, [password, next, password.trim()]);
   const clear = listActivePasswords(password, next);
-  return { secret: name, record, passwords: known, clear, ...(dueMs !== undefined && { dueMs }) };
+  return { secret: name, record, passwords: known, clear };
 }
 
 const readPasswordState = (

@@ -1,7 +1,8 @@
 /** Sends the desired accounts and databases to the leader's agent, unless it already has that revision. */
 import type { AccountsReport } from "../../../api/wire/accountsReport";
-import type { AccountHandover, DesiredUser } from "../../../api/wire/users";
+import type { AccountHandover, DesiredDatabase, DesiredUser } from "../../../api/wire/users";
 import { getErrorMessage } from "../../../lib/errorMessage";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";
 import type { ControllerLogger } from "../../../lib/kube/log";
@@ -16,11 +17,14 @@ import {
   isDatabaseResource,
   isUserResource,
   getAccountResourceKey,
+  formatAccountOwner,
   type AccountResource,
   type UserResource,
 } from "./resources";
 import { buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
 import type { PreparedUserLogin, UserSecretsResult } from "./secrets";
+import { mayInheritFrom, trustsNamespace } from "./counterparts";
+import { sealLogin } from "./sealedLogin";
 import { buildAccountDropRequests } from "./pendingDrops";
 
 export interface AccountSyncDependencies {
@@ -41,21 +45,24 @@ export interface AccountSyncRequest {
   readonly prepared: ReadonlyMap<string, UserSecretsResult>;
   readonly place: ClusterAccountContext | undefined;
   readonly handover?: AccountHandover;
-  readonly isPaused: boolean;
+  readonly cluster: MySQLCluster | undefined;
+  /** Whether a replica cluster needs the generated passwords. */
+  readonly isReplicated: boolean;
 }
 
 export async function syncAccountsWithAgent(
   ports: AccountSyncDependencies,
   request: AccountSyncRequest,
 ): Promise<AccountSyncResult> {
-  const { open, place: access, handover, isPaused } = request;
+  const { open, place: access, handover, cluster } = request;
+  const isPaused = cluster?.spec.paused === true;
   const name = open[0]?.spec.cluster ?? "";
   const { leader } = access ?? {};
   if (!access || !leader)
     return buildWaitResult(isPaused ? `cluster ${name} to be unpaused` : `cluster ${name} to have a primary`);
   const { policy, logins, behindRouter, withdrawn = [] } = access;
   const users = [...buildDesiredUsers(request), ...buildAccountDropRequests(withdrawn, request.objects)];
-  const databases = open.filter(isDatabaseResource).map(buildDesiredDatabase);
+  const databases = buildDesiredDatabases(request);
   return sendDocument(ports, leader, {
     users,
     databases,
@@ -107,13 +114,55 @@ async function sendDocument(
   }
 }
 
-function buildDesiredUsers({ open, objects, prepared }: AccountSyncRequest): readonly DesiredUser[] {
+function createCounterpartLookup({
+  cluster,
+  objects,
+}: AccountSyncRequest): (object: AccountResource) => Pick<DesiredUser, "counterpart"> {
+  const declared = new Set(objects.map(getAccountResourceKey));
+  return (object) => {
+    const { counterpart } = object.status ?? {};
+    return cluster && counterpart && mayInheritFrom(object, counterpart, { cluster, declared })
+      ? { counterpart }
+      : {};
+  };
+}
+
+function buildDesiredDatabases(request: AccountSyncRequest): readonly DesiredDatabase[] {
+  const getCounterpart = createCounterpartLookup(request);
+  return request.open
+    .filter(isDatabaseResource)
+    .map((one) => ({ ...buildDesiredDatabase(one), ...getCounterpart(one) }));
+}
+
+/** A password that the user supplied never leaves its Secret. */
+function shareLogin(
+  { cluster, place: access, isReplicated }: AccountSyncRequest,
+  user: UserResource,
+  { clear: [password = "", second], record }: PreparedUserLogin,
+): Pick<DesiredUser, "sealedLogin"> {
+  if (!isReplicated || !cluster || access?.loginKey === undefined || user.spec.password) return {};
+  const account = { owner: formatAccountOwner(user), name: getAccountName(user) };
+  const isTrusted = trustsNamespace(cluster, user.metadata.namespace);
+  return {
+    sealedLogin: sealLogin(access.loginKey, account, {
+      password,
+      next: record.next && second,
+      record,
+      isTrusted,
+    }),
+  };
+}
+
+function buildDesiredUsers(request: AccountSyncRequest): readonly DesiredUser[] {
+  const { open, objects, prepared } = request;
+  const getCounterpart = createCounterpartLookup(request);
   const staying = new Set(objects.filter(isUserResource).filter(shouldExistInMysql).map(getAccountName));
   return open.filter(isUserResource).flatMap((user) => {
     const login = prepared.get(getAccountResourceKey(user));
     const ready = login && "record" in login && hasRequiredSubject(user, login) ? login : undefined;
     const wanted = buildDesiredUser(user, ready?.record.hashes ?? [], ready?.subject);
-    if (wanted.present) return ready ? [wanted] : [];
+    if (wanted.present)
+      return ready ? [{ ...wanted, ...getCounterpart(user), ...shareLogin(request, user, ready) }] : [];
     // The agent knows only the owners in the document, so the account of an omitted owner would look unowned
     // and could be adopted and dropped.
     return [{ ...wanted, adopt: wanted.adopt && !staying.has(wanted.name) }];

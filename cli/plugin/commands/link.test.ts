@@ -1,7 +1,7 @@
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
+import { deriveLinkLogin, deriveLoginKey } from "../../../api/mysql/linkAccount";
 import type { Secret } from "../../../lib/kube/objects";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
@@ -17,6 +17,7 @@ test("link --restricted prints the link account's password instead of the member
   expect(await print("--restricted")).toEqual({
     ...others,
     "link-password": btoa(deriveLinkLogin(atob(password)).password),
+    "login-key": btoa(deriveLoginKey(atob(password))!),
   });
 
   const withEarlierAgents: MySQLCluster = { ...world.cluster(), status: { term: 1 } };

@@ -1,6 +1,6 @@
 import { dump } from "js-yaml";
 import { resourceNames } from "../../../api/kinds/names";
-import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
+import { deriveLinkLogin, deriveLoginKey } from "../../../api/mysql/linkAccount";
 import type { Secret } from "../../../lib/kube/objects";
 import { resolveClusterArgument } from "../framework/clusters";
 import { CLI_EXIT_CODES, CliError } from "../framework/errors";
@@ -60,19 +60,20 @@ kubectl porpoise link shop --context=east --name=east | kubectl apply --context=
           name: getSecretName(clusterName),
         }),
       );
-    const data = Object.entries(KEYS).map(([key, [source, sourceKey]]) => {
+    const data = Object.entries(KEYS).flatMap(([key, [source, sourceKey]]): [string, string][] => {
       const value = found.get(source)?.data?.[sourceKey];
       if (value === undefined)
         throw new CliError(
           `Secret ${SECRETS[source](clusterName)} has no key ${sourceKey} yet. Try again when the cluster is ready.`,
           CLI_EXIT_CODES.failed,
         );
-      if (!restricted || key !== "password") return [key, value] as const;
+      if (!restricted || key !== "password") return [[key, value]];
+      const password = Buffer.from(value, "base64").toString();
       // An earlier release waits for the missing key instead of replicating the members' own account.
       return [
-        "link-password",
-        btoa(deriveLinkLogin(Buffer.from(value, "base64").toString()).password),
-      ] as const;
+        ["link-password", btoa(deriveLinkLogin(password).password)],
+        ["login-key", btoa(deriveLoginKey(password) ?? "")],
+      ];
     });
     const { name = `${clusterName}-site` } = call.switches;
     const secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data: Object.fromEntries(data) };

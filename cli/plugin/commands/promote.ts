@@ -20,7 +20,7 @@ export const promoteCommand = defineCommand({
     },
     check: {
       type: "boolean",
-      help: "For a migration from an external server, only check whether the cutover is possible.",
+      help: "Only list what would block the promotion or stop working after it.",
     },
     ...OPERATION_TIMING_FLAGS,
     ...ACTION_FLAGS,

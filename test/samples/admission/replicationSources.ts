@@ -76,12 +76,6 @@ const ALL: readonly (AdmissionCase & { readonly what: string })[] = [
     create: resourceFixture("MySQLOperation", { type: "promote" }),
     says: "spec.type: shop uses delayed replication; got promote. Set replicaOf.delay: 0s first.",
   },
-  {
-    what: "`checkOnly` for a promotion between two clusters",
-    there: [clusterFixture({ replicaOf: { cluster: "west" } })],
-    create: resourceFixture("MySQLOperation", { type: "promote", promote: { checkOnly: true } }),
-    says: "spec.promote.checkOnly: applies only to a migration from an external server. Remove it.",
-  },
 ];
 
 /** The webhook rejects these requests. */

@@ -64,6 +64,7 @@ beforeAll(async () => {
     agents: {
       accounts: () => accounts("GET"),
       putAccounts: (_, __, wanted) => accounts("PUT", wanted),
+      inspectAccounts: createLoopbackAgentClient(cluster).inspectAccounts,
       putPasswords: () => Promise.resolve({ since: "", known: 0 }),
     },
     settings: { clusterDomain: "cluster.local" },

@@ -1,0 +1,179 @@
+/**
+ * Reads what the source cluster has created for the resources of a replica cluster. After a promotion, each
+ * resource is read once more before it is applied, so that it cannot undo the source's last password change.
+ */
+import { findAccessDenial } from "../../../api/kinds/access";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
+import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
+import { deriveLoginKey } from "../../../api/mysql/linkAccount";
+import type { InspectedObject } from "../../../api/wire/accountsInspection";
+import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { isForbiddenError } from "../../../lib/kube/errors";
+import type { KubeClient } from "../../../lib/kube/port";
+import { decodeSecretValue, readSecret } from "../../core/cluster/secrets";
+import { parseNamespacedClusterName } from "../../core/run/siteClients";
+import {
+  findCounterpart,
+  readReplicatedLogin,
+  type AccountSource,
+  type CounterpartContext,
+} from "./counterparts";
+import { buildDesiredDatabase, buildDesiredUser } from "./desiredAccounts";
+import { planAccountHandover } from "./handover";
+import type { ClusterAccountContext } from "./reconciler";
+import type { ReplicatedLogin } from "./replicatedLogin";
+import { getAccountResourceKey, isDatabaseResource, isUserResource, type AccountResource } from "./resources";
+
+export interface ReplicatedAccountDependencies {
+  readonly kube: KubeClient;
+  readonly agents: Pick<AgentClient, "inspectAccounts">;
+  readCluster(namespace: string, name: string): Promise<MySQLCluster | undefined>;
+  /** Returns the key with which the cluster with this "namespace/name" seals its logins. */
+  getLoginKey(cluster: string): string | undefined;
+}
+
+export interface ReplicatedResource {
+  /** The name of the source cluster. */
+  readonly source: string;
+  /** This cluster has been promoted, so the resource is applied from now on. */
+  readonly isPromoted: boolean;
+  /** Why MySQL could not be inspected, as a phrase that follows "Waiting for". */
+  readonly waitsFor?: string;
+  readonly found?: InspectedObject;
+  readonly counterpart?: string;
+  readonly login: ReplicatedLogin;
+}
+
+interface ReplicaSnapshot {
+  readonly cluster: MySQLCluster | undefined;
+  readonly objects: readonly AccountResource[];
+  readonly place: ClusterAccountContext | undefined;
+  readonly now: Date;
+}
+
+interface Inspection extends Pick<ReplicatedResource, "isPromoted" | "waitsFor"> {
+  readonly found?: ReadonlyMap<string, InspectedObject>;
+}
+
+/** The agent compares one batch without yielding. */
+const INSPECTION_BATCH_SIZE = 50;
+/** A manifest may reach this site before the source. An application must not start with another password. */
+const COUNTERPART_WAIT_MS = 300_000;
+
+/** Returns an entry, by resource key, for each of the `open` resources that must not be applied yet. */
+export async function observeReplicatedAccounts(
+  ports: ReplicatedAccountDependencies,
+  { cluster, objects, place: access, now }: ReplicaSnapshot,
+  open: readonly AccountResource[],
+): Promise<ReadonlyMap<string, ReplicatedResource>> {
+  const replicated = new Map<string, ReplicatedResource>();
+  const getSourceName = ({ status }: AccountResource) => access?.source ?? status?.replicatedFrom;
+  const following = open.filter(
+    (one) => getSourceName(one) !== undefined && one.metadata.deletionTimestamp === undefined,
+  );
+  if (!cluster || !access || following.length === 0) return replicated;
+  const inspection = await inspectResources(ports, access, following);
+  const declared = new Set(objects.map(getAccountResourceKey));
+  const handover = planAccountHandover(cluster, objects);
+  const sources = new Map<string, AccountSource>();
+  for (const object of following) {
+    const name = getSourceName(object) ?? "";
+    const source = sources.get(name) ?? (await resolveAccountSource(ports, cluster, name));
+    sources.set(name, source);
+    const { login, ...observed } = interpretInspection(object, inspection, {
+      cluster,
+      declared,
+      handover,
+      source,
+    });
+    const ageMs = now.getTime() - Date.parse(object.metadata.creationTimestamp ?? "");
+    const isExpected = !observed.isPromoted && (!access.leader || ageMs < COUNTERPART_WAIT_MS);
+    replicated.set(getAccountResourceKey(object), {
+      ...observed,
+      source: name,
+      login: { ...login, isExpected },
+    });
+  }
+  return replicated;
+}
+
+function interpretInspection(
+  object: AccountResource,
+  inspection: Inspection,
+  context: CounterpartContext,
+): Omit<ReplicatedResource, "source"> {
+  const { isPromoted, waitsFor } = inspection;
+  if (!inspection.found) return { isPromoted, waitsFor, counterpart: object.status?.counterpart, login: {} };
+  const found = inspection.found.get(getAccountResourceKey(object));
+  return {
+    isPromoted,
+    found,
+    counterpart: found && findCounterpart(object, found, context),
+    login: found && isUserResource(object) ? readReplicatedLogin(object, found, context) : {},
+  };
+}
+
+async function inspectResources(
+  { agents }: ReplicatedAccountDependencies,
+  { leader, policy, source }: ClusterAccountContext,
+  objects: readonly AccountResource[],
+): Promise<Inspection> {
+  if (!leader)
+    return { isPromoted: false, waitsFor: `cluster ${objects[0]?.spec.cluster} to have a primary` };
+  const roles = new Set(objects.filter(isUserResource).flatMap(({ spec }) => spec.roles ?? []));
+  const found = new Map<string, InspectedObject>();
+  let isPromoted = source === undefined;
+  try {
+    for (let from = 0; from < objects.length; from += INSPECTION_BATCH_SIZE) {
+      const batch = objects.slice(from, from + INSPECTION_BATCH_SIZE);
+      const users = batch.filter(isUserResource).map((user) => buildDesiredUser(user, []));
+      const response = await agents.inspectAccounts(leader.address, leader.credentials, {
+        clusterId: leader.clusterId,
+        users,
+        databases: batch.filter(isDatabaseResource).map(buildDesiredDatabase),
+        roles: users.map(({ name }) => name).filter((name) => roles.has(name)),
+        policy,
+      });
+      isPromoted &&= response.isWritable;
+      for (const one of response.users) found.set(`${MYSQLUSER_KIND} ${one.owner}`, one);
+      for (const one of response.databases) found.set(`${MYSQLDATABASE_KIND} ${one.owner}`, one);
+    }
+    return { isPromoted, found };
+  } catch (error) {
+    return error instanceof AgentTooOldError
+      ? {
+          isPromoted,
+          waitsFor: `the agent of ${leader.name} to be updated (set the cluster's spec.update.agent: now)`,
+        }
+      : { isPromoted: false, waitsFor: `the agent of ${leader.name} to respond: ${getErrorMessage(error)}` };
+  }
+}
+
+async function resolveAccountSource(
+  ports: ReplicatedAccountDependencies,
+  own: MySQLCluster,
+  name: string,
+): Promise<AccountSource> {
+  const place = parseNamespacedClusterName(name);
+  if (!place) return { loginKey: await readRemoteLoginKey(ports.kube, own) };
+  const cluster = await ports.readCluster(place.namespace, place.name).catch((error: unknown) => {
+    if (!isForbiddenError(error)) throw error;
+    return undefined;
+  });
+  return cluster && !findAccessDenial(own, "replicate", cluster)
+    ? { namespace: place.namespace, cluster, loginKey: ports.getLoginKey(name) }
+    : { namespace: place.namespace };
+}
+
+/** Reads the Secret that `kubectl porpoise link` printed. */
+async function readRemoteLoginKey(
+  kube: KubeClient,
+  { metadata, spec }: MySQLCluster,
+): Promise<string | undefined> {
+  const { secretName } = spec.replicaOf ?? {};
+  const secret =
+    secretName === undefined ? undefined : await readSecret(kube, metadata.namespace, secretName);
+  return decodeSecretValue(secret, "login-key") || deriveLoginKey(decodeSecretValue(secret, "password"));
+}

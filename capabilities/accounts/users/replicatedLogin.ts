@@ -1,0 +1,62 @@
+/** Chooses the password that a MySQLUser publishes while its account is replicated from another cluster. */
+import {
+  isPasswordInRecord,
+  listActivePasswords,
+  stagePasswordEdit,
+  type ObservedPasswordState,
+  type PasswordRecord,
+  type PasswordRotationState,
+} from "./passwords";
+
+/** What is known about the replicated account. */
+export interface ReplicatedLogin {
+  readonly hashes?: readonly string[];
+  /** The Secret may store `hashes` even if it has none of their passwords. */
+  readonly isEntitled?: boolean;
+  /** The counterpart's generated password. */
+  readonly shared?: PasswordRotationState;
+  /** The certificate subject that the account requires. */
+  readonly subject?: string;
+  /** The counterpart's password may still arrive, so none is generated yet. */
+  readonly isExpected?: boolean;
+}
+
+interface Timing {
+  readonly now: Date;
+  readonly overlapMs: number;
+}
+
+/**
+ * The record takes MySQL's hashes, so a promotion sets no password and the authentication cache stays warm. If
+ * the passwords differ, the promotion is an ordinary password change with an overlap.
+ */
+export function followReplicatedLogin(
+  found: ObservedPasswordState,
+  { shared, hashes, isEntitled }: ReplicatedLogin,
+  timing: Timing,
+): PasswordRotationState & { readonly matchesSource?: boolean } {
+  // Verified passwords are also the ones that the members receive for their authentication caches.
+  if (
+    shared &&
+    listActivePasswords(shared.password, shared.next).every((one) => isPasswordInRecord(shared.record, one))
+  )
+    return { ...shared, matchesSource: true };
+  if (!hashes) return stagePasswordEdit(found, timing);
+  const record = buildReplicatedRecord(found, hashes, timing);
+  const working = [found.wanted, found.addressed].find((one) => one && isPasswordInRecord(record, one));
+  if (working === undefined && isEntitled !== true) return stagePasswordEdit(found, timing);
+  const matchesSource = isPasswordInRecord({ ...record, hashes: hashes.slice(0, 1) }, found.wanted);
+  return { password: working ?? found.wanted, record, matchesSource };
+}
+
+function buildReplicatedRecord(
+  { wanted, record }: ObservedPasswordState,
+  hashes: readonly string[],
+  { now, overlapMs }: Timing,
+): PasswordRecord {
+  if (record && !record.next && record.hashes.join() === hashes.join()) return record;
+  const changedAt = record && record.hashes[0] === hashes[0] ? record.changedAt : now.toISOString();
+  // The second form of a password with a trailing line break never expires.
+  if (hashes.length === 1 || wanted.trim() !== wanted) return { hashes, changedAt };
+  return { hashes, changedAt, until: new Date(now.getTime() + overlapMs).toISOString() };
+}

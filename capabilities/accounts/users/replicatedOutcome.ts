@@ -1,0 +1,85 @@
+/** Reports whether a resource of a replica cluster works now, and would be unchanged by a promotion. Pure. */
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
+import { getDatabaseName } from "../../../api/kinds/mysqldatabase";
+import { getAccountName } from "../../../api/kinds/mysqluser";
+import { shouldExistInMysql } from "./desiredAccounts";
+import { buildApiFailureOutcome, buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
+import type { ReplicatedResource } from "./replicatedAccounts";
+import { isUserResource, type AccountResource } from "./resources";
+import type { PreparedUserLogin, UserSecretsResult } from "./secrets";
+
+export function buildReplicatedOutcome(
+  object: AccountResource,
+  replicated: ReplicatedResource,
+  login: UserSecretsResult | undefined,
+): AccountReconcileOutcome {
+  const { source, isPromoted, counterpart, waitsFor } = replicated;
+  const failure = login?.trouble;
+  const outcome =
+    waitsFor === undefined
+      ? compareWithSource(object, replicated, login)
+      : buildPendingOutcome(object, "ClusterUnavailable", `Waiting for ${waitsFor}.`);
+  return {
+    ...(failure ? buildApiFailureOutcome(object, failure) : outcome),
+    // A Secret that could not be updated may still have an outdated password.
+    replication: { replicatedFrom: isPromoted && !failure ? undefined : source, counterpart },
+  };
+}
+
+function compareWithSource(
+  object: AccountResource,
+  replicated: ReplicatedResource,
+  login: UserSecretsResult | undefined,
+): AccountReconcileOutcome {
+  const { source, found, counterpart } = replicated;
+  const what = isUserResource(object)
+    ? `Account ${getAccountName(object)}`
+    : `Database ${getDatabaseName(object)}`;
+  const ready = (message: string) => ({ phase: "Ready", reason: HEALTHY_REASON, message }) as const;
+  const differs = (message: string) => buildPendingOutcome(object, "DiffersFromSource", message);
+  if (!shouldExistInMysql(object))
+    return found
+      ? differs(`${what} still exists in ${source}. Set spec.ensure: absent there too.`)
+      : ready(`${what} does not exist in MySQL.`);
+  if (!found)
+    return buildPendingOutcome(
+      object,
+      "NotReplicated",
+      `${what} has not arrived from ${source}, so a promotion would create it. Apply this manifest there too, or delete it here.`,
+    );
+  if (counterpart === undefined && object.spec.adopt !== true)
+    return differs(
+      `${what} has another owner in ${source}. Declare it at both sites from one namespace or from namespaces that their clusters trust, or set spec.adopt: true.`,
+    );
+  if (login && "reason" in login) return buildPendingOutcome(object, login.reason, login.message);
+  const differences = listDifferences(object, replicated, login);
+  return differences.length > 0
+    ? differs(differences.join(" "))
+    : ready(`${what} is replicated from ${source} and matches the spec.`);
+}
+
+function listDifferences(
+  object: AccountResource,
+  { source, found }: ReplicatedResource,
+  login: PreparedUserLogin | undefined,
+): string[] {
+  const differences: string[] = [];
+  if (found?.changes !== undefined)
+    differences.push(
+      `The spec differs from ${source}. Make the manifests equal, or a promotion has this effect: ${found.changes.replace(/\.$/, "")}.`,
+    );
+  if (!login || !isUserResource(object)) return differences;
+  const supplied = object.spec.password?.secretName;
+  if (login.matchesSource !== true)
+    differences.push(
+      `The password in Secret ${supplied ?? login.secret} is not the current one in ${source}, and a promotion would replace that one.`,
+      supplied === undefined
+        ? "Let the source share its password (docs/disaster-recovery.md), or supply one in spec.password at both sites."
+        : "Store the same password at both sites.",
+    );
+  if (object.spec.require === "x509" && login.subject !== found?.subject)
+    differences.push(
+      `The account requires another client certificate in ${source}. Use the same spec.clientCertificate at both sites.`,
+    );
+  return differences;
+}

@@ -1,0 +1,90 @@
+/** Tests promote with checkOnly through full reconciliations of retail/shop, a replica cluster of east/shop. */
+import { beforeEach, expect, test } from "vitest";
+import type { AccountInventory } from "../../api/wire/accountsInspection";
+import type { KubeObject } from "../../lib/kube/objects";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
+import { addRemoteCluster } from "../../test/kit/controller/remoteSites";
+
+let w: OperationTestHarness;
+
+function reportInventory(inventory: Partial<AccountInventory>): void {
+  w.agents.inspection = {
+    isWritable: false,
+    users: [],
+    databases: [],
+    inventory: { accounts: [], databases: [], rejectedSecrets: [], ...inventory },
+  };
+}
+
+async function reportReplication(problem?: string): Promise<void> {
+  const site = { phase: "follows", epoch: 0, writer: "a", isCurrent: problem === undefined, problem };
+  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
+  await w.run();
+}
+
+function addUser(name: string, message?: string, metadata: object = {}): void {
+  const conditions = [{ type: "Ready", status: message === undefined ? "True" : "False", message }];
+  w.kube.put({
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLUser",
+    metadata: { name, namespace: "retail", generation: 1, ...metadata },
+    spec: { cluster: "shop", clusterNamespace: "retail" },
+    status: { observedGeneration: 1, replicatedFrom: "east/shop", conditions },
+  } as KubeObject);
+}
+
+async function check(options: object = {}): Promise<string> {
+  w.createOperation("act", { type: "promote", promote: { checkOnly: true, ...options } });
+  await w.run();
+  await w.run();
+  expect(w.cluster().spec.replicaOf).toMatchObject({ namespace: "east" });
+  expect(w.agents.asked).not.toContain("take shop-0");
+  return `${w.status("act").phase}: ${w.status("act").result}`;
+}
+
+beforeEach(async () => {
+  w = new OperationTestHarness();
+  await w.createReadyCluster({ trustedNamespaces: ["east"] });
+  addRemoteCluster(w);
+  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  reportInventory({});
+  await reportReplication();
+});
+
+test("the check passes, and notes the accounts that only the source declares", async () => {
+  addUser("api");
+  addUser("stranger", "Not allowed.", { namespace: "elsewhere" });
+  reportInventory({ accounts: ["api", "reports"] });
+  expect(await check()).toMatch(
+    /^Succeeded: retail\/shop can be promoted.*\nNote: no MySQLUser would manage reports after/,
+  );
+});
+
+test("the check lists all problems together", async () => {
+  await reportReplication("error 1062");
+  reportInventory({ rejectedSecrets: ["app"] });
+  addUser("api", "The password differs.");
+  addUser("edited", undefined, { generation: 2 });
+  expect((await check()).split("\n- ")).toEqual([
+    "Failed: Found 4 problems:",
+    expect.stringMatching(/is Stalled.*error 1062/),
+    expect.stringContaining("Secret shop-app"),
+    "MySQLUser retail/api: The password differs.",
+    expect.stringContaining("retail/edited has not been compared"),
+  ]);
+});
+
+test("the check counts the problems that do not fit into the result", async () => {
+  for (let index = 0; index < 100; index++) addUser(`user-${index}`, "The password differs.");
+  expect(await check()).toMatch(/Found 100 problems:.*- \d+ more\./s);
+});
+
+test("the check of a forced promotion needs no source and promotes nothing", async () => {
+  await reportReplication("the source is gone");
+  expect(await check({ mode: "forced", acceptDataLoss: true })).toMatch(/^Succeeded/);
+});
+
+test("the check fails if the agents cannot inspect accounts", async () => {
+  w.agents.inspection = undefined;
+  expect(await check()).toMatch(/^Failed.*spec.update.agent: now/s);
+});

@@ -1,0 +1,199 @@
+/**
+ * A promotion between two clusters with `checkOnly`. It lists what would block the promotion, and which
+ * accounts and databases would not work as before. It changes nothing.
+ */
+import { findSwitchoverDenial, formatQualifiedName } from "../../api/kinds/access";
+import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
+import { LABEL } from "../../api/kinds/labels";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { MYSQLDATABASE_KIND, type MySQLDatabase } from "../../api/kinds/mysqldatabase";
+import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
+import { API_VERSION, resourceNames } from "../../api/kinds/names";
+import { getClusterNamespace } from "../../api/kinds/object";
+import type { AccountInventory } from "../../api/wire/accountsInspection";
+import { AgentTooOldError, getAgentAddress } from "../../lib/agentClient/client";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { formatCount } from "../../lib/formatCount";
+import type { KubeObject } from "../../lib/kube/objects";
+import type { ReconcileContext } from "../core/run/context";
+import { buildClusterRef, parseNamespacedClusterName } from "../core/run/siteClients";
+import {
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  buildSucceededOutcome,
+  type OperationProcedure,
+  type OperationSituation,
+} from "./decision";
+import type { OperationStatus, OperationStepState } from "./status";
+
+const CHECK_STEP = "check the promotion";
+/** The result of an operation holds 4,000 characters, including the notes. */
+const MAX_REPORT_LENGTH = 2_600;
+const MAX_LISTED_NAMES = 10;
+
+type DeclaredResource = (MySQLUser | MySQLDatabase) & KubeObject;
+
+interface Facts {
+  readonly resources: readonly DeclaredResource[];
+  /** A string says why MySQL could not be read. */
+  readonly inventory: AccountInventory | string;
+  /** The source, if it is in this Kubernetes cluster. */
+  readonly source: MySQLCluster | undefined;
+}
+type CheckSituation = OperationSituation & Facts;
+
+const buildStep = (phase: OperationStepState["phase"]) => [{ name: CHECK_STEP, phase }];
+
+export const isPromotionCheck = ({ steps = [] }: OperationStatus): boolean =>
+  steps.some(({ name }) => name === CHECK_STEP);
+
+export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
+  async read(context, situation) {
+    const place = parseNamespacedClusterName(situation.cluster.status?.replicaOf?.source);
+    return {
+      resources: await listDeclaredResources(context),
+      inventory: await readInventory(context, situation),
+      source: place && (await context.kube.get<MySQLCluster>(buildClusterRef(place))),
+    };
+  },
+  begin: () => ({ steps: buildStep("Pending"), before: {} }),
+  next(situation) {
+    const name = formatQualifiedName(situation.cluster);
+    if (situation.members.leader?.site?.phase === "writes")
+      return {
+        steps: buildStep("Skipped"),
+        end: buildFailedOutcome(
+          `${name} already accepts writes. Check its replica cluster instead.`,
+          "Refused",
+        ),
+      };
+    const problems = [
+      ...listReplicationProblems(situation),
+      ...listSecretProblems(situation),
+      ...situation.resources.flatMap(listResourceProblems),
+    ];
+    const withNotes = (result: string): string => [result, ...listUndeclaredNotes(situation)].join("\n");
+    if (problems.length > 0)
+      return {
+        steps: buildStep("Failed"),
+        end: buildFailedOutcome(withNotes(formatProblems(problems)), "Refused"),
+      };
+    return {
+      steps: buildStep("Succeeded"),
+      end: buildSucceededOutcome(
+        withNotes(
+          `${name} can be promoted. Its Secrets, MySQLUsers and MySQLDatabases match the replicated accounts and databases.`,
+        ),
+      ),
+    };
+  },
+  canEndImmediately: () => true,
+  cancel: () => ({
+    steps: buildStep("Skipped"),
+    end: buildCancelledOutcome("Cancelled. Nothing was changed."),
+  }),
+};
+
+async function listDeclaredResources({
+  kube,
+  cluster,
+  name,
+  namespace,
+}: ReconcileContext): Promise<DeclaredResource[]> {
+  const lists = [MYSQLUSER_KIND, MYSQLDATABASE_KIND].map(async (kind) =>
+    (await kube.list<DeclaredResource>({ apiVersion: API_VERSION, kind })).map(
+      (one) => ({ ...one, kind }) as DeclaredResource,
+    ),
+  );
+  return (await Promise.all(lists))
+    .flat()
+    .filter(
+      (one) =>
+        one.spec.cluster === name &&
+        getClusterNamespace(one) === namespace &&
+        allowsNamespace(cluster, one.metadata.namespace) &&
+        one.metadata.deletionTimestamp === undefined,
+    );
+}
+
+async function readInventory(
+  context: ReconcileContext,
+  { instances, members }: OperationSituation,
+): Promise<Facts["inventory"]> {
+  const primary = instances.find(({ name }) => name === members.leader?.name);
+  const address = primary && getAgentAddress(context, primary);
+  const { credentials } = context.observed;
+  if (!address || !credentials) return "this cluster has no primary";
+  try {
+    const request = { clusterId: context.clusterId, users: [], databases: [], withInventory: true } as const;
+    const { inventory } = await context.agents.inspectAccounts(address, credentials, request);
+    return inventory ?? "the primary did not list them";
+  } catch (error) {
+    return error instanceof AgentTooOldError
+      ? "the agents are from an earlier release. Set spec.update.agent: now"
+      : getErrorMessage(error);
+  }
+}
+
+/** A forced promotion does not need the source. */
+function listReplicationProblems({ cluster, operation, source }: CheckSituation): string[] {
+  if (operation.spec.promote?.mode === "forced") return [];
+  const { state = "absent", message = "" } = cluster.status?.replicaOf ?? {};
+  const denial = source && findSwitchoverDenial(cluster, source);
+  return [
+    ...(state === "Following"
+      ? []
+      : [`status.replicaOf.state is ${state}, and a promotion would wait for Following. ${message}`.trim()]),
+    ...(denial ? [`${denial.cause}. ${denial.remedy}`] : []),
+  ];
+}
+
+function listSecretProblems({ cluster, inventory }: CheckSituation): string[] {
+  if (typeof inventory === "string") return [`The accounts could not be read: ${inventory}.`];
+  return inventory.rejectedSecrets.map(
+    (account) =>
+      `MySQL rejects the login in Secret ${resourceNames[`${account}Secret`](cluster.metadata.name)}, and a promotion would replace the source's login with it. Copy the source's values into the Secret.`,
+  );
+}
+
+/** These do not fail the check: they keep working, and the source may only have retained them. */
+function listUndeclaredNotes({ inventory, resources }: CheckSituation): string[] {
+  if (typeof inventory === "string") return [];
+  const describe = (kind: string, names: readonly string[]): string[] => {
+    const declared = new Set(
+      resources.filter((one) => one.kind === kind).map(({ spec, metadata }) => spec.name ?? metadata.name),
+    );
+    const missing = names.filter((name) => !declared.has(name));
+    if (missing.length === 0) return [];
+    const more = missing.length > MAX_LISTED_NAMES ? ` and ${missing.length - MAX_LISTED_NAMES} more` : "";
+    return [
+      `Note: no ${kind} would manage ${missing.slice(0, MAX_LISTED_NAMES).join(", ")}${more} after the promotion. Apply the source's manifests here too.`,
+    ];
+  };
+  return [
+    ...describe(MYSQLUSER_KIND, inventory.accounts),
+    ...describe(MYSQLDATABASE_KIND, inventory.databases),
+  ];
+}
+
+function listResourceProblems({ kind, metadata, status = {} }: DeclaredResource): string[] {
+  // The cluster's own accounts, such as the exporter's, are not used before the promotion.
+  if (metadata.labels?.[LABEL.cluster] !== undefined) return [];
+  const name = `${kind} ${formatQualifiedName({ metadata })}`;
+  const ready = status.conditions?.find(({ type }) => type === "Ready");
+  const isCurrent = status.observedGeneration === metadata.generation;
+  if (isCurrent && ready?.status === "False") return [`${name}: ${ready.message}`];
+  return isCurrent && status.replicatedFrom !== undefined
+    ? []
+    : [`${name} has not been compared with the source yet. Check again.`];
+}
+
+function formatProblems(problems: readonly string[]): string {
+  let report = `Found ${formatCount(problems.length, "problem")}:`;
+  for (const [index, problem] of problems.entries()) {
+    if (report.length + problem.length > MAX_REPORT_LENGTH)
+      return `${report}\n- ${problems.length - index} more. The MySQLUsers and MySQLDatabases that are not Ready report them.`;
+    report += `\n- ${problem}`;
+  }
+  return report;
+}

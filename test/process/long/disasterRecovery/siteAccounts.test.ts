@@ -1,0 +1,137 @@
+/**
+ * Applies the same MySQLUsers and MySQLDatabase at two sites that know each other only through link Secrets,
+ * and logs in to both with the Secrets of both while the writer changes.
+ */
+import { createConnection, type ConnectionOptions } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import {
+  ACCOUNT_SITES,
+  SiteAccountsHarness,
+  type AccountSite,
+} from "../../../kit/controller/siteAccountsHarness";
+import { LOOPBACK_PORTS } from "../../../kit/process/cluster";
+import { createLoopbackAgentClient } from "../../../kit/process/controllerAgents";
+import { waitFor } from "../../../kit/waits";
+import { SITE_CLUSTER_IDS, TwoSiteHarness } from "../../twoSites";
+
+const NAMES = { east: "a", west: "b" } as const;
+const grants = [{ scope: "orders.*", preset: "readWrite" }];
+const MANIFESTS = [
+  ["MySQLDatabase", "orders", {}],
+  ["MySQLUser", "generated", { grants, rotate: "48h" }],
+  ["MySQLUser", "supplied", { grants, password: { secretName: "own" } }],
+  ["MySQLUser", "certified", { grants, require: "x509", clientCertificate: true }],
+] as const;
+
+const sites = new TwoSiteHarness(165);
+let w: SiteAccountsHarness;
+
+/** Logins without TLS succeed only while the password is in mysqld's authentication cache. */
+async function listRejectedLogins({ withTls = false } = {}): Promise<string[]> {
+  const rejected: string[] = [];
+  for (const server of ACCOUNT_SITES) {
+    const logIn = async (site: AccountSite, user: string, ssl?: ConnectionOptions["ssl"]): Promise<void> => {
+      const { host } = sites.clusters[NAMES[server]].instances[0];
+      const password = w.readSecret(`${site}/${user}-mysql`);
+      await createConnection({
+        host,
+        port: LOOPBACK_PORTS.mysql,
+        user,
+        password,
+        database: "orders",
+        ssl,
+      }).then(
+        (connection) => connection.end(),
+        (error: unknown) => rejected.push(`${site}/${user} at ${server}: ${String(error)}`),
+      );
+    };
+    for (const site of ACCOUNT_SITES)
+      for (const user of ["generated", "supplied"])
+        await logIn(site, user, withTls ? { rejectUnauthorized: false } : undefined);
+    const [cert, key] = ["tls.crt", "tls.key"].map((file) =>
+      w.readSecret(`${server}/certified-client`, file),
+    );
+    await logIn(server, "certified", { cert, key, rejectUnauthorized: false });
+  }
+  return rejected;
+}
+
+const listUnsettled = (): string[] =>
+  ACCOUNT_SITES.flatMap((site) =>
+    MANIFESTS.flatMap(([kind, name]) => {
+      const key = `${kind} ${site}/${name}`;
+      const { phase, counterpart } = w.find(key)?.status ?? {};
+      const expected = site === w.writer ? undefined : `${w.writer}/${name}`;
+      return phase === "Ready" && counterpart === expected
+        ? []
+        : [`${key} (${counterpart}) ${w.describeStatus(key)}`];
+    }),
+  );
+
+const reconcileUntilEmpty = (listPending: () => Promise<string[]> | string[]): Promise<void> =>
+  waitFor("the accounts", { deadlineMs: 45_000, everyMs: 300 }, async () => {
+    for (const site of ACCOUNT_SITES) await w.reconcile(site);
+    return (await listPending()).join("\n") || { value: undefined };
+  });
+
+beforeAll(async () => {
+  await sites.start({ a: 1, b: 1 });
+  await sites.waitUntilCurrent("b");
+  const connect = (name: "a" | "b") => ({
+    agents: createLoopbackAgentClient(sites.clusters[name]),
+    clusterId: SITE_CLUSTER_IDS[name],
+  });
+  w = new SiteAccountsHarness({ east: connect("a"), west: connect("b") }, true);
+  w.now = new Date();
+  for (const site of ACCOUNT_SITES) {
+    const { certificate, key } = sites.clusters[NAMES[site]].authority;
+    w.putSecret(`${site}/shop-ca`, { "tls.crt": certificate, "tls.key": key });
+    w.putSecret(`${site}/own`, { password: "the same at both sites" }, "supplied");
+    for (const [kind, name, spec] of MANIFESTS) w.apply(`${kind} ${site}/${name}`, spec);
+  }
+  await reconcileUntilEmpty(listUnsettled);
+}, 400_000);
+afterAll(() => sites.close());
+
+test.each(["west", "east"] as const)(
+  "no login is rejected when %s takes over and then rotates a password",
+  async (site) => {
+    await reconcileUntilEmpty(listRejectedLogins);
+    await sites.switchOverTo(NAMES[site]);
+    await sites.waitUntilCurrent(NAMES[w.writer]);
+    const rejected = await listRejectedLogins();
+    w.writer = site;
+    await reconcileUntilEmpty(async () => {
+      rejected.push(...(await listRejectedLogins()));
+      return listUnsettled();
+    });
+    const previous = w.readSecret(`${site}/generated-mysql`);
+    w.advanceHours(49);
+    await reconcileUntilEmpty(() =>
+      ACCOUNT_SITES.filter((one) => w.readSecret(`${one}/generated-mysql`) === previous),
+    );
+    rejected.push(...(await listRejectedLogins({ withTls: true })));
+    expect(rejected).toEqual([]);
+  },
+  300_000,
+);
+
+test("the replica cluster reports what a promotion would change, and lists the replicated accounts", async () => {
+  w.apply("MySQLUser west/generated", { grants: [{ scope: "orders.*", preset: "readOnly" }] });
+  w.apply("MySQLDatabase west/orders", { readOnly: true });
+  await w.reconcile("west");
+  expect(w.describeStatus("MySQLUser west/generated")).toMatch(/^DiffersFromSource: .*INSERT.* revoked/);
+  expect(w.describeStatus("MySQLDatabase west/orders")).toMatch(/^DiffersFromSource: .*made read-only/);
+  const readInventory = async (): Promise<unknown> => {
+    const request = { clusterId: SITE_CLUSTER_IDS.b, users: [], databases: [], withInventory: true };
+    const { body } = await (await sites.leader("b")).requestAgent("POST", "/v1/accounts/inspection", request);
+    return (JSON.parse(body) as { inventory: unknown }).inventory;
+  };
+  expect(await readInventory()).toEqual({
+    accounts: ["certified", "generated", "supplied"],
+    databases: ["orders"],
+    rejectedSecrets: [],
+  });
+  await (await sites.leader("a")).sql("ALTER USER app IDENTIFIED BY 'changed at the source'");
+  await expect.poll(readInventory, { timeout: 20_000 }).toMatchObject({ rejectedSecrets: ["app"] });
+});

@@ -1,0 +1,147 @@
+/** Runs the recipe of docs/schema-changes.md with the toolbox's configuration and Debian's Percona Toolkit. */
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { load } from "js-yaml";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { MySQLUser } from "../../../../api/kinds/mysqluser";
+import {
+  TOOLBOX_CREDENTIALS_PATH,
+  TOOLBOX_HOME,
+  TOOLBOX_SETUP_SCRIPT,
+} from "../../../../cli/plugin/toolbox/setup";
+import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
+import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { DEBIAN_LIBRARY_DIRECTORY, DebianPackageSet } from "../../../kit/debian";
+import { LoopbackAccountsController } from "../../../kit/process/accountsController";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
+import { connectAsApplication } from "../../../kit/process/instance";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+import { createWriterTable } from "../../writers";
+
+const TOOLKIT = new DebianPackageSet("percona-toolkit", ["percona-toolkit"]);
+const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/schema-changes.md"), "utf8");
+const ROWS = 4_900;
+const LIMIT_MS = 60_000;
+
+const findCodeBlock = (text: string): string =>
+  [...PAGE.matchAll(/```\w+\n(.*?)```/gs)].map(([, code]) => code).find((code) => code.includes(text))!;
+
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let accounts: LoopbackAccountsController;
+let recipe: ChildProcess | undefined;
+
+beforeAll(async () => {
+  await TOOLKIT.install();
+  cluster = await LoopbackCluster.start({ net: 163, template: true, ...RELAXED_FAILOVER_TIMING });
+  primary = await cluster.waitForPrimary({ limitMs: 300_000 });
+  await createWriterTable(cluster);
+  accounts = new LoopbackAccountsController(cluster);
+  const { metadata, spec } = load(findCodeBlock("kind: MySQLUser")) as MySQLUser;
+  accounts.applyUser(metadata.name, spec);
+  await accounts.waitUntilReady("MySQLUser", metadata.name);
+  await primary.sql("CREATE TABLE app.orders (id SERIAL PRIMARY KEY, total INT NOT NULL)");
+  await primary.sql(`INSERT INTO app.orders (total) VALUES ${Array(ROWS).fill("(1)").join()}`);
+}, 600_000);
+afterAll(async () => {
+  if (recipe?.pid !== undefined && recipe.exitCode === null) process.kill(-recipe.pid, "SIGKILL");
+  await accounts?.close();
+  await cluster?.close();
+});
+
+function listPerlLibraries(): string[] {
+  const versioned = [
+    "usr/share/perl",
+    `${DEBIAN_LIBRARY_DIRECTORY}/perl`,
+    `${DEBIAN_LIBRARY_DIRECTORY}/perl5`,
+  ];
+  return versioned
+    .map((path) => TOOLKIT.resolvePath(path))
+    .flatMap((path) => readdirSync(path).map((version) => join(path, version)));
+}
+
+async function startInToolbox(script: string): Promise<ChildProcess> {
+  const [bin, login, home] = ["bin", "login", "home"].map((name) => join(cluster.directory, "tools", name));
+  for (const folder of [bin, login, home]) mkdirSync(folder, { recursive: true });
+  for (const [key, value] of Object.entries(accounts.readSecret("schema-change-mysql")!))
+    writeFileSync(join(login, key), value);
+  // Without apt-get on the PATH, the toolbox's script installs nothing.
+  for (const tool of ["basename", "cat", "grep", "id", "sed", "touch"])
+    symlinkSync(`/usr/bin/${tool}`, join(bin, tool));
+  const programs = {
+    mysql: (await resolveMysqlClientCommands()).mysql,
+    "pt-online-schema-change": [
+      ...TOOLKIT.buildCommand("usr/bin/perl"),
+      TOOLKIT.resolvePath("usr/bin/pt-online-schema-change"),
+    ],
+  };
+  for (const [name, command] of Object.entries(programs))
+    writeFileSync(join(bin, name), `#!/bin/sh\nexec ${command.join(" ")} "$@"\n`, { mode: 0o755 });
+  const setup = TOOLBOX_SETUP_SCRIPT.replaceAll(TOOLBOX_HOME, home)
+    .replaceAll(TOOLBOX_CREDENTIALS_PATH, login)
+    .replace("/usr/bin/pt-", TOOLKIT.resolvePath("usr/bin/pt-"));
+  const env = {
+    PATH: bin,
+    HOME: home,
+    PRIMARY: primary.host,
+    INSTANCES: cluster.instances.map(({ host }) => host).join(" "),
+    MYSQL_TCP_PORT: String(LOOPBACK_PORTS.mysql),
+    PERL5LIB: listPerlLibraries().join(":"),
+    MARIADB_PLUGIN_DIR: TOOLKIT.resolvePath(`${DEBIAN_LIBRARY_DIRECTORY}/libmariadb3/plugin`),
+  };
+  return spawn("/bin/sh", ["-c", `exec 2>&1\n${setup}\n${script}`], { env, detached: true });
+}
+
+test("the documented recipe pauses while a replica lags, and then changes the table on every member", async () => {
+  const replica = cluster.instances.find((one) => one !== primary)!;
+  const countCopiedRows = async (instance: LoopbackInstance) =>
+    Number((await instance.sql("SELECT COUNT(*) n FROM app._orders_new"))[0]["n"]);
+  // An open transaction delays the triggers, and so the copy, until the replica lags.
+  const [transaction, blocker] = await Promise.all(
+    [primary, replica].map(({ host }) => connectAsApplication(host, LIMIT_MS)),
+  );
+  await transaction.query("BEGIN");
+  await transaction.query("SELECT 1 FROM app.orders LIMIT 1");
+  let output = "";
+  recipe = await startInToolbox(findCodeBlock("--execute"));
+  recipe.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
+  const closed = once(recipe, "close");
+  const waitForOutput = async (pattern: RegExp): Promise<void> => {
+    await waitUntil(String(pattern), () => pattern.test(output) || recipe?.exitCode !== null, LIMIT_MS).catch(
+      () => undefined,
+    );
+    expect(output).toMatch(pattern);
+  };
+  await waitForOutput(/Creating triggers/);
+  await blocker.query("LOCK TABLES app.ids READ");
+  await primary.sql("INSERT INTO app.ids VALUES ('blocks the applier')");
+  await waitUntil(
+    "the replica to lag",
+    async () => Number((await replica.sql("SHOW REPLICA STATUS"))[0]["Seconds_Behind_Source"]) > 3,
+    LIMIT_MS,
+  );
+  await transaction.end();
+
+  await waitForOutput(new RegExp(`Replica lag is \\d+ seconds on .*${replica.host}`));
+  const copied = await countCopiedRows(primary);
+  expect(copied).toBeLessThan(ROWS);
+  output = "";
+  await waitForOutput(/Replica lag is/);
+  expect(await countCopiedRows(primary)).toBe(copied);
+  await primary.sql(`UPDATE app.orders SET total = 2 WHERE id IN (1, ${ROWS})`);
+
+  await blocker.end();
+  await waitForOutput(/Successfully altered/);
+  expect(await closed).toEqual([0, null]);
+  for (const instance of cluster.instances) {
+    const listTables = async () => (await instance.sql("SHOW TABLES FROM app")).flatMap(Object.values);
+    await expect.poll(listTables, { timeout: LIMIT_MS, interval: 500 }).toEqual(["ids", "orders"]);
+    expect(JSON.stringify(await instance.sql("SHOW CREATE TABLE app.orders"))).toMatch(
+      /`total` bigint.*KEY `total`/,
+    );
+    expect(Number((await instance.sql("SELECT SUM(total) n FROM app.orders"))[0]["n"])).toBe(ROWS + 2);
+  }
+}, 300_000);
