@@ -26,8 +26,7 @@ const BACKUP_PATH = new RegExp(
 
 /** An invalid path has an empty cluster ID, which no cluster can name. */
 function parseBackupPath(path: string) {
-  const [, clusterId = "", year, month, dayAndHour, minute, second, uid] =
-    BACKUP_PATH.exec(path) ?? [];
+  const [, clusterId = "", year, month, dayAndHour, minute, second, uid] = BACKUP_PATH.exec(path) ?? [];
   return { clusterId, startTime: `${year}-${month}-${dayAndHour}:${minute}:${second}`, uid };
 }
 
@@ -39,17 +38,11 @@ function planAdoption(backup: MySQLBackup, { metadata, spec }: MySQLCluster) {
   const { path, snapshot } = data;
   const { clusterId, startTime, uid } = parseBackupPath(path);
   const store = spec.backup?.stores?.find((one) => one.name === data.store);
-  const isAllowed = parseClusterIds(metadata.annotations?.[ANNOTATION.adoptBackups]).includes(
-    clusterId,
-  );
+  const isAllowed = parseClusterIds(metadata.annotations?.[ANNOTATION.adoptBackups]).includes(clusterId);
   // A backup from the future would displace every real one.
-  const isPast = [startTime, endTime].every(
-    (time) => Date.parse(time) <= Date.parse(creationTimestamp),
-  );
+  const isPast = [startTime, endTime].every((time) => Date.parse(time) <= Date.parse(creationTimestamp));
   const isPlausible = isPast && [undefined, buildJobName({ name, uid })].includes(snapshot);
-  return store && isAllowed && isPlausible
-    ? { store, path, snapshot, startTime, endTime }
-    : undefined;
+  return store && isAllowed && isPlausible ? { store, path, snapshot, startTime, endTime } : undefined;
 }
 
 /** `all` must be every MySQLBackup. Makes no request unless there is a backup to adopt. */
@@ -62,8 +55,7 @@ export async function adoptRecreatedBackups(
   for (const backup of all.filter(isRecreatedBackup)) {
     const cluster = getCluster?.(getRecordClusterKey(backup));
     const plan = cluster && planAdoption(backup, cluster);
-    if (!plan || ownedPaths.has(plan.path) || backup.metadata.deletionTimestamp !== undefined)
-      continue;
+    if (!plan || ownedPaths.has(plan.path) || backup.metadata.deletionTimestamp !== undefined) continue;
     ownedPaths.add(plan.path);
     await adopt(ports, backup, plan).catch((error: unknown) =>
       ports.log?.warn(

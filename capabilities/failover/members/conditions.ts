@@ -23,11 +23,7 @@ import { describeInstanceStates } from "../../core/run/status/progress";
 import { isClusterStarting, describeClusterStart } from "../../core/run/status/stopped";
 import { describeMemberErrors } from "./cause";
 import { buildKeyringConditions } from "./keyring";
-import {
-  buildDataLostConditions,
-  areAllVolumesEmpty,
-  isQuorumLostToEmptyVolumes,
-} from "./dataLoss";
+import { buildDataLostConditions, areAllVolumesEmpty, isQuorumLostToEmptyVolumes } from "./dataLoss";
 import { buildOutOfMemoryConditions } from "./mysqldExit";
 import { describeLostMember } from "./unresponsive";
 import { buildColocationCondition } from "./colocation";
@@ -43,9 +39,7 @@ import {
 export function buildMemberConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   return [
     buildAvailableCondition(facts),
-    evaluateConditionUnlessStopped("FaultTolerant", facts, () =>
-      buildFaultTolerantCondition(facts),
-    ),
+    evaluateConditionUnlessStopped("FaultTolerant", facts, () => buildFaultTolerantCondition(facts)),
     evaluateConditionUnlessStopped("Replicating", facts, () => buildReplicatingCondition(facts)),
     ...buildOutOfMemoryConditions(facts),
     ...buildUnreachableConditions(facts),
@@ -84,16 +78,11 @@ function buildAvailableCondition(facts: ClusterStatusContext): ConditionFinding 
     : trueCondition("Available", writers.map(describeWritablePrimary).join(" "));
 }
 
-const describeStandbyPrimary = (
-  { cluster, observed }: ClusterStatusContext,
-  leader: MemberStatus,
-): string =>
+const describeStandbyPrimary = ({ cluster, observed }: ClusterStatusContext, leader: MemberStatus): string =>
   `${leader.name} is the primary ${formatTermPhrase(leader)} and replicates from ${observed.site?.name ?? cluster.status?.replicaOf?.source ?? "another cluster"}. It serves reads and rejects client writes.`;
 
 function describeReadOnlyPrimary({ cluster, members: { writers } }: ClusterStatusContext): string {
-  const who = writers
-    .map((writer) => `${writer.name} is the primary ${formatTermPhrase(writer)}`)
-    .join(", ");
+  const who = writers.map((writer) => `${writer.name} is the primary ${formatTermPhrase(writer)}`).join(", ");
   const next = cluster.spec.readOnly
     ? "Set spec.readOnly: false to allow writes"
     : "Writes will be allowed after the upcoming switchover or restart";
@@ -245,8 +234,7 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
       "The cluster has a single instance, and is unavailable if it fails.",
     );
   if (desiredVoters === 2 && voters <= 2) {
-    const remedy =
-      facts.cluster.spec.topology === "group" ? "Set spec.instances: 3" : "Add spec.witness: {}";
+    const remedy = facts.cluster.spec.topology === "group" ? "Set spec.instances: 3" : "Add spec.witness: {}";
     const risk = "If either fails, writes stop and no failover is possible.";
     return falseCondition(
       "FaultTolerant",
@@ -265,13 +253,10 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
     );
   }
   const shared =
-    buildAsyncCommitCondition(facts) ??
-    buildSingleZoneCondition(facts) ??
-    buildColocationCondition(facts);
+    buildAsyncCommitCondition(facts) ?? buildSingleZoneCondition(facts) ?? buildColocationCondition(facts);
   if (shared) return shared;
   const maximum = countToleratedFailures(voters);
-  const tolerance =
-    formatCount(spare, "failure") + (spare < maximum ? ` (normally ${maximum})` : "");
+  const tolerance = formatCount(spare, "failure") + (spare < maximum ? ` (normally ${maximum})` : "");
   return trueCondition(
     "FaultTolerant",
     `${describeLiveVoters(members.quorum)}. The cluster can tolerate ${tolerance}.`,
@@ -293,27 +278,19 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
     const each = absent.map(
       (one) => `${one.name}: ${describeLostMember(one, facts) ?? describeInstanceState(one)}`,
     );
-    return falseCondition(
-      "Replicating",
-      "Broken",
-      `Not all members are ready. ${each.join("; ")}.`,
-    );
+    return falseCondition("Replicating", "Broken", `Not all members are ready. ${each.join("; ")}.`);
   }
   const maxLagMs = getMaxReplicaLagMs(cluster);
   const late = members.answers.filter(({ lagMs = 0, delayMs = 0 }) => lagMs > maxLagMs + delayMs);
   if (late.length > 0) {
-    const why = ({ lagsFor }: MemberStatus): string =>
-      lagsFor === undefined ? "" : ` (${lagsFor})`;
+    const why = ({ lagsFor }: MemberStatus): string => (lagsFor === undefined ? "" : ` (${lagsFor})`);
     const each = late.map(
       (one) => `${one.name} is ${Math.round((one.lagMs ?? 0) / 1_000)} s behind${why(one)}`,
     );
     const details = each.join(", ");
     return falseCondition("Replicating", "Lagging", `Replication lag is too high: ${details}.`);
   }
-  return trueCondition(
-    "Replicating",
-    "All members are ready and within the replication lag limit.",
-  );
+  return trueCondition("Replicating", "All members are ready and within the replication lag limit.");
 }
 
 /** Reports Stalled when pods are running but none of their agents responds. */
