@@ -32,11 +32,19 @@ export const CSI_SNAPSHOT_CLASS = "disks";
 
 const NAME = "csi";
 
+/** Concurrent callers share one start. */
+let starting: Promise<void> | undefined;
+
 /**
  * Starts the driver unless it is running, and waits until every node can mount its volumes. The first call
  * builds it, which takes minutes.
  */
-export async function startCsiDriver(): Promise<void> {
+export function startCsiDriver(): Promise<void> {
+  starting ??= startUnlessRunning().finally(() => (starting = undefined));
+  return starting;
+}
+
+async function startUnlessRunning(): Promise<void> {
   await installMissingAptPackages([{ file: "/usr/sbin/mkfs.xfs", package: "xfsprogs" }]);
   const program = await buildGoTestTool(NAME);
   if (findDaemonPid(NAME) !== undefined) return;

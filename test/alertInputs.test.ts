@@ -55,6 +55,11 @@ test.each([
   ["a read-only cluster", "cluster_available 1", withCondition("Available", "False", "ReadOnly")],
   ["a monitored cluster", "cluster_monitored 1", { spec: { monitoring: {} } }],
   ["a delayed replica cluster", "site_delay_seconds 3600", { spec: { replicaOf: { delay: "1h" } } }],
+  [
+    "a crash",
+    'mysqld_last_exit_timestamp_seconds{instance="shop-1"} 60',
+    { status: { members: [{ name: "shop-1", lastEnd: { at: "1970-01-01T00:01:00Z" } }] } },
+  ],
   ["discarded transactions", "site_discarded 1", { status: { replicaOf: { givenUp: "3 transactions" } } }],
 ])("the controller reports %s as %s", async (_, sample, changes) => {
   expect(await scrapeController(changes)).toContain(`\nporpoise_${sample}\n`);
@@ -106,12 +111,19 @@ test("every alert has a complete runbook, and the manual gives its severity and 
   }
 });
 
-test("the Alertmanager example names existing alerts and inhibits only warnings", () => {
+test("the Alertmanager example sends one page for an outage, and never inhibits that page", () => {
   const text = read("examples/monitoring/alertmanager.yaml");
-  const severities = (pattern: RegExp) =>
-    new Set(text.match(pattern)?.map((found) => ALERTS.find(({ name }) => name === found)?.severity));
-  expect(severities(/Porpoise\w+/g)).toEqual(new Set(["critical", "warning"]));
-  expect(severities(/(?<==~.*)Porpoise\w+/g)).toEqual(new Set(["warning"]));
+  const getSeverity = (alert: string) => ALERTS.find(({ name }) => name === alert)?.severity;
+  expect(new Set(text.match(/Porpoise\w+/g)?.map(getSeverity))).toEqual(new Set(["critical", "warning"]));
+  const inhibitedPages = text.split("source_matchers").flatMap((rule) => {
+    const [cause, ...consequences] = rule.match(/Porpoise\w+/g) ?? [];
+    return consequences.filter((name) => getSeverity(name) === "critical").map((name) => [cause, name]);
+  });
+  expect(inhibitedPages).toEqual([
+    ["PorpoiseNobodyWrites", "PorpoiseCommitsWait"],
+    ["PorpoiseNobodyWrites", "PorpoiseVolumeNearlyFull"],
+    ["PorpoiseCommitsWait", "PorpoiseVolumeNearlyFull"],
+  ]);
 });
 
 test("the fleet dashboard has no default threshold colours and counts autocommit writes", () => {

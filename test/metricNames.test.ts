@@ -71,12 +71,14 @@ const FORMER: Readonly<Record<string, string>> = {
 
 async function controllerText(): Promise<string> {
   const monitor = new HealthServer();
+  const lastEnd = { at: new Date(NOW * 1_000).toISOString() };
+  const crashedMember = { name: "shop-0", role: "replica", ready: false, lastEnd } as const;
   const metrics = createControllerMetrics({
     depth: () => 1,
     oldestMs: () => 10,
     watches: () => [{ watch: "pods", ageMs: 1_000, missed: 3, refused: false }],
     namespaces: () => [{ namespace: "retail", refused: false }],
-    known: () => [buildSampleCluster()],
+    known: () => [{ ...buildSampleCluster(), status: { members: [crashedMember] } }],
     backupHistory: () => ({ expectedSinceMs: NOW * 1_000 }),
     backups: () => [{ cluster: "retail/shop", endedSeconds: NOW }],
     archives: () => [{ cluster: "retail/shop", lagSeconds: 12, fromSeconds: NOW, toSeconds: NOW }],

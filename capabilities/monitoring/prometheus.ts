@@ -6,6 +6,7 @@ import type { DefaultedCluster } from "../core/cluster/cluster";
 import { EXPORTER_COMPONENT, METRICS_PORT_NAME } from "./deployment";
 import type { MonitoringSpec } from "./exporter";
 import { buildClusterRuleGroups } from "./rules/groups";
+import { COPY_CLUSTER_LABEL } from "./rules/thanos";
 
 export const PROMETHEUS_API_VERSION = "monitoring.coreos.com/v1";
 
@@ -43,6 +44,7 @@ export function buildPodMonitor(
           ...(wanted.interval !== undefined && { interval: wanted.interval }),
           // With these labels, replacing the exporter pod would start new time series.
           relabelings: [{ action: "labeldrop", regex: "pod|container|endpoint" }],
+          metricRelabelings: [COPY_CLUSTER_LABEL],
         },
       ],
     },

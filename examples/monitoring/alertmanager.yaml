@@ -15,14 +15,14 @@ inhibit_rules:
   - source_matchers:
       - alertname="PorpoiseNobodyWrites"
     target_matchers:
-      - alertname=~"PorpoiseNoMetrics|PorpoiseNoSpareVoter|PorpoiseMemberDown|PorpoiseReplicaBehind|PorpoiseReplicationStopped|PorpoiseArchiveBehind|PorpoiseBackupFailed|PorpoiseWritesMissTheirGoal"
+      - alertname=~"PorpoiseCommitsWait|PorpoiseVolumeNearlyFull|PorpoiseClusterStalled|PorpoiseNoMetrics|PorpoiseNoSpareVoter|PorpoiseMemberDown|PorpoiseReplicaBehind|PorpoiseReplicationStopped|PorpoiseReplicaClusterStalled|PorpoiseArchiveBehind|PorpoiseBackupFailed|PorpoiseWritesMissTheirGoal"
     equal:
       - namespace
       - cluster
   - source_matchers:
       - alertname="PorpoiseCommitsWait"
     target_matchers:
-      - alertname=~"PorpoiseLocksHoldUp|PorpoiseConnectionsNearlyUsedUp|PorpoiseReplicaBehind"
+      - alertname=~"PorpoiseVolumeNearlyFull|PorpoiseClusterStalled|PorpoiseLocksHoldUp|PorpoiseConnectionsNearlyUsedUp|PorpoiseReplicaBehind"
     equal:
       - namespace
       - cluster
@@ -52,6 +52,21 @@ inhibit_rules:
       - alertname="PorpoiseMemberRestarting"
     target_matchers:
       - alertname=~"PorpoiseMemberDown"
+    equal:
+      - namespace
+      - cluster
+      - instance
+  - source_matchers:
+      - alertname="PorpoiseMemberRestarting"
+    target_matchers:
+      - alertname=~"PorpoiseManyFailovers|PorpoiseWritesMissTheirGoal"
+    equal:
+      - namespace
+      - cluster
+  - source_matchers:
+      - alertname="PorpoiseDiverged"
+    target_matchers:
+      - alertname=~"PorpoiseReplicationStopped|PorpoiseReplicaBehind"
     equal:
       - namespace
       - cluster

@@ -17,6 +17,11 @@ spec:
   podMetricsEndpoints:
     - port: metrics
       honorLabels: true
+      metricRelabelings:
+        - action: replace
+          sourceLabels:
+            - cluster
+          targetLabel: mysql_cluster
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

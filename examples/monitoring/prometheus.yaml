@@ -6,6 +6,7 @@ scrape_configs:
   # Clusters with spec.monitoring. Annotations on the exporter pods give the scrape address.
   - job_name: mysql
     honor_labels: true # keep the exporter's namespace, cluster, instance and role labels
+    metric_relabel_configs: [{ source_labels: [cluster], target_label: mysql_cluster }] # for thanos-rules.yaml
     kubernetes_sd_configs: [{ role: pod }]
     relabel_configs:
       - source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_managed_by]
@@ -26,6 +27,7 @@ scrape_configs:
   # The controller and admission.
   - job_name: porpoise
     honor_labels: true
+    metric_relabel_configs: [{ source_labels: [cluster], target_label: mysql_cluster }] # for thanos-rules.yaml
     kubernetes_sd_configs: [{ role: pod, namespaces: { names: [pepr-system] } }]
     relabel_configs:
       - source_labels: [__meta_kubernetes_pod_label_app]

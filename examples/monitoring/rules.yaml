@@ -38,7 +38,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: All commits in MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} are blocked by a transaction that the replicas have not yet received.
+          summary: 'All commits in MySQL cluster {{ $labels.namespace }}/{{ $labels.cluster }} are blocked by a transaction that the replicas have not yet received.{{ range printf "max by (condition, reason) (porpoise_cluster_trouble{namespace=''%s'',cluster=''%s'',condition=~''Available|Stalled|StorageHealthy''})" $labels.namespace $labels.cluster | query | sortByLabel "condition" }} {{ .Labels.condition }}: {{ .Labels.reason }}.{{ end }}'
           description: The cluster's Available condition identifies the session. Let it finish and use smaller transactions, or check whether the replicas are overloaded.
           page: docs/troubleshooting.md#a-session-that-blocks-all-writes
           runbook_url: docs/runbooks.md#porpoisecommitswait
@@ -53,7 +53,7 @@ groups:
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoisenosparevoter
       - alert: PorpoiseMemberDown
-        expr: (max by (namespace, cluster, instance) (mysql_up == 0 or porpoise_agent_up == 0 or (porpoise_mysqld_up == 0 unless on (namespace, cluster, instance) porpoise_role{role="witness"}))) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        expr: (max by (namespace, cluster, instance) ((mysql_up == 0 unless (mysql_up{role="learner"} and on (namespace, cluster, instance) porpoise_ready == 1)) or porpoise_agent_up == 0 or (porpoise_mysqld_up == 0 unless on (namespace, cluster, instance) porpoise_role{role="witness"}))) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 5m
         labels:
           severity: warning
@@ -63,13 +63,13 @@ groups:
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoisememberdown
       - alert: PorpoiseMemberRestarting
-        expr: (max by (namespace, cluster, instance) (resets(porpoise_agent_up[30m]) > 3 or resets(porpoise_mysqld_up[30m]) > 3)) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        expr: (max by (namespace, cluster, instance) (changes(porpoise_mysqld_last_exit_timestamp_seconds[30m]) > 3 or resets(porpoise_agent_up[30m]) > 3 or resets(porpoise_mysqld_up[30m]) > 3)) unless on (namespace, cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 0m
         labels:
           severity: warning
         annotations:
           summary: Member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} has gone down {{ $value }} times in 30 minutes.
-          description: Check whether the member's pod was OOMKilled, and read the log of its previous container.
+          description: The cluster's MysqldEnded events give the cause of each crash, such as an OOM kill.
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoisememberrestarting
       - alert: PorpoiseClusterStalled

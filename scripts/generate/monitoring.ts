@@ -15,6 +15,11 @@ import {
   buildInstallationRuleGroups,
 } from "../../capabilities/monitoring/rules/groups";
 import { buildAlertmanagerExample } from "../../capabilities/monitoring/rules/alertmanager";
+import {
+  COPY_CLUSTER_LABEL,
+  THANOS_CLUSTER_LABELS,
+  buildThanosRuleGroups,
+} from "../../capabilities/monitoring/rules/thanos";
 import { CONTROLLER_PODS } from "../../api/kinds/names";
 
 const FOLDER = "examples/monitoring";
@@ -37,6 +42,8 @@ export function renderMonitoringExamples(): ReadonlyMap<string, string> {
       yaml({ groups: [...buildClusterRuleGroups(), ...buildInstallationRuleGroups()] }),
     ],
     [`${FOLDER}/alertmanager.yaml`, yaml(buildAlertmanagerExample())],
+    [`${FOLDER}/thanos-rules.yaml`, yaml({ groups: buildThanosRuleGroups() })],
+    [`${FOLDER}/thanos-alertmanager.yaml`, yaml(buildAlertmanagerExample(THANOS_CLUSTER_LABELS))],
     [`${FOLDER}/installation.yaml`, yaml(...buildInstallationObjects())],
     ...Object.entries(DASHBOARDS).map(([name, dashboard]): [string, string] => [
       `${FOLDER}/dashboards/${name}.json`,
@@ -65,7 +72,9 @@ function buildInstallationObjects(): object[] {
       metadata,
       spec: {
         selector: { matchExpressions: [apps] },
-        podMetricsEndpoints: [{ port: "metrics", honorLabels: true }],
+        podMetricsEndpoints: [
+          { port: "metrics", honorLabels: true, metricRelabelings: [COPY_CLUSTER_LABEL] },
+        ],
       },
     },
     {

@@ -77,15 +77,23 @@ export class DrillContext {
     return output;
   }
 
-  /** Runs the commands of an active alert's runbook, or those that contain `selection`. Returns their output. */
-  async runRunbook(key: string, part: RunbookPart, selection = ""): Promise<string> {
+  /**
+   * Runs the commands of an active alert's runbook, or those that contain `selection`, and returns their output.
+   * `fillIn` supplies what the reader would, such as a file name or a confirmation.
+   */
+  async runRunbook(
+    key: string,
+    part: RunbookPart,
+    selection = "",
+    fillIn = (command: string) => command,
+  ): Promise<string> {
     const { alert, cluster } = parseAlertKey(key);
     const { labels } = this.getAlert(key);
     const commands = readRunbookCommands(alert, part)
       .filter((command) => command.includes(selection))
       .map((command) => substituteRunbookNames(command, { cluster, member: labels["instance"] }));
     expect(commands, `commands in the ${part} of ${alert}`).not.toEqual([]);
-    return this.shell(commands.join("\n"), labels["namespace"]);
+    return this.shell(commands.map(fillIn).join("\n"), labels["namespace"]);
   }
 
   /** @throws Error unless the last stage raised the alert. */
@@ -125,7 +133,7 @@ export class DrillContext {
   waitUntilMonitored({ namespace, name } = this.cluster): Promise<void> {
     const of = `{namespace="${namespace}",cluster="${name}"}`;
     return this.waitForSeries(
-      `porpoise:writable${of} == 1 and on () porpoise_cluster_active${of} == 1 and on () min(porpoise_agent_up${of}) == 1 unless on () mysql_up${of} == 0`,
+      `porpoise:writable${of} == 1 and on () porpoise_cluster_active${of} == 1 and on () min(porpoise_agent_up${of}) == 1 unless on () (mysql_up${of} == 0 unless mysql_up{role="learner"})`,
     );
   }
 

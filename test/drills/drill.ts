@@ -28,7 +28,7 @@ export interface Drill {
   readonly instances: readonly InstanceCount[];
   /** Runs in the empty namespace. A drill with `prepare` or `spec` gets a new cluster. */
   readonly prepare?: DrillAction;
-  /** Replaces top-level fields of `BASE_SPEC`. */
+  /** Replaces top-level fields of `BASE_SPEC`. By default, the cluster gets a node pool (nodePool.ts). */
   readonly spec?: (context: DrillContext) => object;
   readonly stages: readonly DrillStage[];
   /** Applies the runbook's remedy. */

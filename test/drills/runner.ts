@@ -8,6 +8,7 @@ import { DrillContext } from "./context";
 import { saveDrillDiagnostics } from "./diagnostics";
 import { listExpectedAlerts, parseAlertKey, type Drill, type DrillStage, type InstanceCount } from "./drill";
 import { NAMESPACE_PREFIX, startDrillMonitoring, type DrillMonitoring } from "./monitoring";
+import { buildNodePoolSpec, provideNodePool, removeNodePools } from "./nodePool";
 import { getDrillDirectory, saveDrillResult } from "./results";
 import { readRunbookCommands } from "./runbook";
 import { needsNewCluster, type DrillRun } from "./selection";
@@ -87,7 +88,8 @@ const generateNamespaceName = ({ hasOwnFileSystems }: Drill): string =>
 async function createCluster(drill: Drill, context: DrillContext): Promise<void> {
   await ensureNamespace(context.namespace);
   await drill.prepare?.(context);
-  await context.applyCluster(drill.spec?.(context));
+  if (!drill.spec) await provideNodePool(context);
+  await context.applyCluster((drill.spec ?? buildNodePoolSpec)(context));
   await context.waitUntilHealthy();
 }
 
@@ -129,8 +131,10 @@ async function recoverAndVerify(drill: Drill, context: DrillContext, observer: A
 }
 
 async function deleteNamespaces(names: readonly string[]): Promise<void> {
-  if (names.length > 0)
-    await kubectl(["delete", "namespace", ...names, "--ignore-not-found", "--wait=false"]);
+  if (names.length === 0) return;
+  await removeNodePools(names);
+
+  await kubectl(["delete", "namespace", ...names, "--ignore-not-found", "--wait=false"]);
 }
 
 async function deleteAllDrillNamespaces(): Promise<void> {

@@ -95,6 +95,8 @@ export async function runWithWritersOnBothSites(
   { maxMs }: Pick<WriteLoadOptions, "maxMs"> = {},
 ): Promise<void> {
   const refs = both.map(([ref]) => ref);
+  const [first] = refs;
+  if (!first) throw new Error("at least one cluster is required");
   const hosts = await Promise.all(
     refs.map(({ namespace, name }) => readServiceIp(namespace, resourceNames.primaryService(name))),
   );
@@ -102,7 +104,7 @@ export async function runWithWritersOnBothSites(
     "\n",
   );
   // The writers insert about 40 rows per second in total.
-  const writers = await WriteLoadGenerator.start(refs[0], { pauseMs: 200, hosts, ca, maxMs });
+  const writers = await WriteLoadGenerator.start(first, { pauseMs: 200, hosts, ca, maxMs });
   await run(writers).finally(() => writers.stop());
   const written = [{ run: writers.run, entries: writers.entries() }];
   for (const [ref, instances] of both) {

@@ -100,6 +100,21 @@ export function registerClusterMetrics(
     },
   );
   new Gauge({
+    name: "porpoise_mysqld_last_exit_timestamp_seconds",
+    help: "Unix time at which a member's mysqld last exited unexpectedly, or 0 if it never has",
+    labelNames: ["namespace", "cluster", "instance"],
+    registers,
+    collect() {
+      this.reset();
+      for (const { metadata, status } of known())
+        for (const { name, lastEnd } of status?.members ?? [])
+          this.set(
+            { namespace: metadata.namespace, cluster: metadata.name, instance: name },
+            lastEnd?.at === undefined ? 0 : Date.parse(lastEnd.at) / 1_000,
+          );
+    },
+  });
+  new Gauge({
     name: "porpoise_accounts_failed",
     help: "Number of the cluster's MySQLUsers and MySQLDatabases in phase Failed",
     labelNames: ["namespace", "cluster", "kind"],

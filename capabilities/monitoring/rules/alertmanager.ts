@@ -4,53 +4,75 @@ interface Inhibition {
   /** Alert names, without the prefix "Porpoise". */
   readonly cause: string;
   readonly consequences: readonly string[];
-  /** The labels on which the two alerts must agree. */
-  readonly equal: readonly string[];
+  /** What the two alerts must have in common. */
+  readonly scope: "cluster" | "member" | "installation";
 }
 
-const CLUSTER = ["namespace", "cluster"];
-const MEMBER = [...CLUSTER, "instance"];
-
-/** No rule mutes a critical alert, because a nearly full volume must not hide a later outage. */
+/**
+ * An outage's page names the causes and mutes the other critical alerts. Nothing mutes PorpoiseNobodyWrites,
+ * because a nearly full volume must not hide a later outage.
+ */
 const INHIBITIONS: readonly Inhibition[] = [
   {
     cause: "NobodyWrites",
     consequences: [
+      "CommitsWait",
+      "VolumeNearlyFull",
+      "ClusterStalled",
       "NoMetrics",
       "NoSpareVoter",
       "MemberDown",
       "ReplicaBehind",
       "ReplicationStopped",
+      "ReplicaClusterStalled",
       "ArchiveBehind",
       "BackupFailed",
       "WritesMissTheirGoal",
     ],
-    equal: CLUSTER,
+    scope: "cluster",
   },
   {
     cause: "CommitsWait",
-    consequences: ["LocksHoldUp", "ConnectionsNearlyUsedUp", "ReplicaBehind"],
-    equal: CLUSTER,
+    consequences: [
+      "VolumeNearlyFull",
+      "ClusterStalled",
+      "LocksHoldUp",
+      "ConnectionsNearlyUsedUp",
+      "ReplicaBehind",
+    ],
+    scope: "cluster",
   },
-  { cause: "BackupFailed", consequences: ["BackupOverdue", "NeverBackedUp"], equal: CLUSTER },
-  { cause: "ReplicaClusterStalled", consequences: ["ReplicaClusterBehind"], equal: CLUSTER },
-  { cause: "VolumeNearlyFull", consequences: ["VolumeFullSoon", "MemberDown"], equal: MEMBER },
-  { cause: "MemberRestarting", consequences: ["MemberDown"], equal: MEMBER },
-  { cause: "ReplicationStopped", consequences: ["ReplicaBehind"], equal: MEMBER },
-  // On the controller's alerts, `cluster` is absent or is the external label of the Kubernetes cluster.
-  { cause: "ControllerSilent", consequences: ["ChangesWait", "ControllerFails"], equal: ["cluster"] },
+  { cause: "BackupFailed", consequences: ["BackupOverdue", "NeverBackedUp"], scope: "cluster" },
+  { cause: "ReplicaClusterStalled", consequences: ["ReplicaClusterBehind"], scope: "cluster" },
+  { cause: "VolumeNearlyFull", consequences: ["VolumeFullSoon", "MemberDown"], scope: "member" },
+  { cause: "MemberRestarting", consequences: ["MemberDown"], scope: "member" },
+  { cause: "MemberRestarting", consequences: ["ManyFailovers", "WritesMissTheirGoal"], scope: "cluster" },
+  { cause: "Diverged", consequences: ["ReplicationStopped", "ReplicaBehind"], scope: "member" },
+  { cause: "ReplicationStopped", consequences: ["ReplicaBehind"], scope: "member" },
+  { cause: "ControllerSilent", consequences: ["ChangesWait", "ControllerFails"], scope: "installation" },
 ];
 
-export const buildAlertmanagerExample = (): object => ({
-  route: {
-    receiver: "ticket",
-    group_by: CLUSTER,
-    routes: [{ matchers: ['severity="critical"'], receiver: "pager" }],
-  },
-  receivers: [{ name: "ticket" }, { name: "pager" }],
-  inhibit_rules: INHIBITIONS.map(({ cause, consequences, equal }) => ({
-    source_matchers: [`alertname="Porpoise${cause}"`],
-    target_matchers: [`alertname=~"${consequences.map((name) => `Porpoise${name}`).join("|")}"`],
-    equal,
-  })),
-});
+/** `clusterLabels` are the labels that identify a MySQLCluster. */
+export function buildAlertmanagerExample(
+  clusterLabels: readonly string[] = ["namespace", "cluster"],
+): object {
+  const labelsByScope = {
+    cluster: clusterLabels,
+    member: [...clusterLabels, "instance"],
+    // On the controller's alerts, `cluster` is absent or is the external label of the Kubernetes cluster.
+    installation: ["cluster"],
+  };
+  return {
+    route: {
+      receiver: "ticket",
+      group_by: clusterLabels,
+      routes: [{ matchers: ['severity="critical"'], receiver: "pager" }],
+    },
+    receivers: [{ name: "ticket" }, { name: "pager" }],
+    inhibit_rules: INHIBITIONS.map(({ cause, consequences, scope }) => ({
+      source_matchers: [`alertname="Porpoise${cause}"`],
+      target_matchers: [`alertname=~"${consequences.map((name) => `Porpoise${name}`).join("|")}"`],
+      equal: labelsByScope[scope],
+    })),
+  };
+}

@@ -11,6 +11,8 @@ import {
 
 const BY_MEMBER = "by (namespace, cluster, instance)";
 const HAS_PRIMARY = buildHasPrimaryExpr("porpoise_primary{$of}");
+/** A delayed read replica receives the exporter's password late, so a read replica's own agent is believed. */
+const MYSQL_UNREACHABLE = `(mysql_up{$of} == 0 unless (mysql_up{$of,role="learner"} and on (namespace, cluster, instance) porpoise_ready{$of} == 1))`;
 const LAST_BACKUP = `max ${BY_CLUSTER} (porpoise_last_good_backup_timestamp_seconds{$of})`;
 const BACKUP_EXPECTED_SINCE = `max ${BY_CLUSTER} (porpoise_backup_expected_since_timestamp_seconds{$of})`;
 
@@ -83,7 +85,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     // PorpoiseNobodyWrites fires instead.
     expr: `max ${BY_CLUSTER} (porpoise_commits_waiting{$of}) > 0 and sum ${BY_CLUSTER} (rate(porpoise_acknowledgement_waits_total{$of}[2m])) == 0`,
     for: "1m",
-    summary: `All commits in MySQL cluster ${CLUSTER} are blocked by a transaction that the replicas have not yet received.`,
+    summary: `All commits in MySQL cluster ${CLUSTER} are blocked by a transaction that the replicas have not yet received.${REPORTED_CAUSES}`,
     remedy:
       "The cluster's Available condition identifies the session. Let it finish and use smaller transactions, or check whether the replicas are overloaded.",
     page: "troubleshooting.md#a-session-that-blocks-all-writes",
@@ -104,7 +106,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseMemberDown",
     severity: "warning",
     expr: whileActive(
-      `max ${BY_MEMBER} (mysql_up{$of} == 0 or porpoise_agent_up{$of} == 0 or (porpoise_mysqld_up{$of} == 0 unless on (namespace, cluster, instance) porpoise_role{$of,role="witness"}))`,
+      `max ${BY_MEMBER} (${MYSQL_UNREACHABLE} or porpoise_agent_up{$of} == 0 or (porpoise_mysqld_up{$of} == 0 unless on (namespace, cluster, instance) porpoise_role{$of,role="witness"}))`,
     ),
     for: "5m",
     summary: `Member ${MEMBER} is not responding.`,
@@ -114,12 +116,13 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseMemberRestarting",
     severity: "warning",
+    // mysqld usually restarts between two scrapes, so that only the controller's record shows the crash.
     expr: whileActive(
-      `max ${BY_MEMBER} (resets(porpoise_agent_up{$of}[30m]) > 3 or resets(porpoise_mysqld_up{$of}[30m]) > 3)`,
+      `max ${BY_MEMBER} (changes(porpoise_mysqld_last_exit_timestamp_seconds{$of}[30m]) > 3 or resets(porpoise_agent_up{$of}[30m]) > 3 or resets(porpoise_mysqld_up{$of}[30m]) > 3)`,
     ),
     for: "0m",
     summary: `Member ${MEMBER} has gone down {{ $value }} times in 30 minutes.`,
-    remedy: "Check whether the member's pod was OOMKilled, and read the log of its previous container.",
+    remedy: "The cluster's MysqldEnded events give the cause of each crash, such as an OOM kill.",
     page: "troubleshooting.md#symptoms",
   },
   {

@@ -231,3 +231,8 @@ spec:
       relabelings:
         - action: labeldrop
           regex: pod|container|endpoint
+      metricRelabelings:
+        - action: replace
+          sourceLabels:
+            - cluster
+          targetLabel: mysql_cluster

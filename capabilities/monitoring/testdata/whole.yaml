@@ -299,3 +299,8 @@ spec:
       relabelings:
         - action: labeldrop
           regex: pod|container|endpoint
+      metricRelabelings:
+        - action: replace
+          sourceLabels:
+            - cluster
+          targetLabel: mysql_cluster

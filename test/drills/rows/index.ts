@@ -1,5 +1,23 @@
 /** The table of drills. */
 import type { Drill } from "../drill";
+import { ACCOUNT_DRILLS } from "./accounts";
+import { BACKUP_DRILLS } from "./backups";
+import { EXHAUSTED_RESOURCE_DRILLS } from "./exhaustedResources";
+import { LOST_MEMBER_DRILLS } from "./lostMembers";
 import { PLANNED_CHANGE_DRILLS } from "./plannedChanges";
+import { RETURNING_OBJECT_DRILLS } from "./returningObjects";
+import { SESSION_DRILLS } from "./sessions";
+import { SITE_DRILLS } from "./sites";
+import { SNAPSHOT_DRILLS } from "./snapshots";
 
-export const DRILLS: readonly Drill[] = [...PLANNED_CHANGE_DRILLS];
+export const DRILLS: readonly Drill[] = [
+  ...EXHAUSTED_RESOURCE_DRILLS,
+  ...SITE_DRILLS,
+  ...LOST_MEMBER_DRILLS,
+  ...SESSION_DRILLS,
+  ...PLANNED_CHANGE_DRILLS,
+  ...ACCOUNT_DRILLS,
+  ...BACKUP_DRILLS,
+  ...RETURNING_OBJECT_DRILLS,
+  ...SNAPSHOT_DRILLS,
+];

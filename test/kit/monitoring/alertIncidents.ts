@@ -96,6 +96,14 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
     series: { [ofMember("agent_up", 1)]: "1x3 0x1 ".repeat(8).trim() },
     fires: ["MemberRestarting"],
   },
+  "mysqld keeps crashing and restarts between scrapes": {
+    series: { [ofMember("mysqld_last_exit_timestamp_seconds", 1)]: "0x9 300x3 420x3 540x3 660x#" },
+    fires: ["MemberRestarting"],
+  },
+  "a read replica does not respond": {
+    series: { [`mysql_up${formatLabels(2, ',role="learner"')}`]: FALLS, [ofMember("ready", 2)]: FALLS },
+    fires: ["MemberDown"],
+  },
   "a disk is full": { series: { [ofMember("volume_free_bytes", 1)]: "0x#" }, fires: ["VolumeNearlyFull"] },
   "the archive is stuck": {
     series: { [ofCluster("archive_lag_seconds")]: "0+30x#" },
@@ -176,6 +184,9 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
     series: {
       [`porpoise_role${formatLabels(2, ',role="learner"')}`]: "1x#",
       [ofMember("replication_lag_seconds", 2)]: "3600x#",
+      [ofMember("ready", 2)]: "1x#",
+      // The exporter's account has not arrived yet.
+      [`mysql_up${formatLabels(2, ',role="learner"')}`]: "0x#",
     },
     fires: [],
   },

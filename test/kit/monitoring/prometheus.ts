@@ -94,6 +94,8 @@ export async function startPrometheus(
   const child = processes.runMonitoringProgram("prometheus", [
     ...[`--config.file=${folder}/prometheus.yaml`, `--storage.tsdb.path=${folder}/data`],
     "--web.enable-admin-api",
+    // By default, a changed summary would take a minute to reach Alertmanager.
+    "--rules.alert.resend-delay=10s",
     `--web.listen-address=127.0.0.1:${port}`,
   ]);
   const get = async <T>(

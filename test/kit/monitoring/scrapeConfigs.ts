@@ -7,12 +7,17 @@ import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 
 const EXAMPLE = join(CHECKOUT_ROOT, "examples/monitoring/prometheus.yaml");
 
+interface ScrapeConfig {
+  readonly kubernetes_sd_configs: readonly object[];
+  readonly metric_relabel_configs: readonly object[];
+}
+
 /**
  * Returns the example's scrape configs with a kubeconfig added, because Prometheus runs outside the sandbox.
  */
-export async function loadSandboxScrapeConfigs(): Promise<readonly object[]> {
+export async function loadSandboxScrapeConfigs(): Promise<readonly ScrapeConfig[]> {
   const { scrape_configs: all } = load(await readFile(EXAMPLE, "utf8")) as {
-    readonly scrape_configs: readonly { readonly kubernetes_sd_configs: readonly object[] }[];
+    readonly scrape_configs: readonly ScrapeConfig[];
   };
   const kubeconfig_file = getKubectlTarget().kubeconfig;
   return all.map((one) => ({

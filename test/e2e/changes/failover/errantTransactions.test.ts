@@ -6,11 +6,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { resourceNames } from "../../../../api/kinds/names";
 import { readCluster } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
-import { applyManifests, kubectl } from "../../../../sandbox/kube";
+import { applyManifests } from "../../../../sandbox/kube";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -21,33 +20,14 @@ import {
 } from "../../sharedCluster";
 import { readDocCommands } from "../../../samples/docCommands";
 import { waitForOperationSuccess, buildOperationManifest } from "../../operations";
+import { writeErrantTransaction } from "../../errantTransaction";
 import { runInUserShell } from "../userShell";
-
-/** Uses the agent's account, the only one that can turn off `super_read_only`. */
-async function writeErrantTransaction(replica: string): Promise<void> {
-  const secret = "/etc/porpoise/secrets/system";
-  // Write a single transaction, because only the first errant transaction is reported.
-  const sql = "SET GLOBAL super_read_only=OFF; CREATE TABLE app.strange AS SELECT 'by hand' AS word";
-  const line = `MYSQL_PWD=$(cat ${secret}/password) mysql -S /run/mysqld/mysqld.sock -u $(cat ${secret}/username) -e "${sql}"`;
-  await kubectl([
-    "-n",
-    E2E_NAMESPACE,
-    "exec",
-    resourceNames.pod(replica),
-    "-c",
-    "mysql",
-    "--",
-    "sh",
-    "-c",
-    line,
-  ]);
-}
 
 clusterTest("a diverged replica reports its errant transactions and is rebuilt only with acceptLoss", () =>
   runUnderWriteLoad({}, async () => {
     const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
     const replica = ["shop-0", "shop-1", "shop-2"].find((name) => name !== primary) ?? "";
-    await writeErrantTransaction(replica);
+    await writeErrantTransaction(E2E_NAMESPACE, replica);
     const message = await waitFor(
       "the condition",
       { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },

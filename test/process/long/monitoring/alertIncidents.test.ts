@@ -9,6 +9,7 @@ import {
   buildClusterRuleGroups,
   buildInstallationRuleGroups,
 } from "../../../../capabilities/monitoring/rules/groups";
+import { buildThanosRuleGroups } from "../../../../capabilities/monitoring/rules/thanos";
 import { ALERT_INCIDENTS, TOTAL_LOSS, type AlertIncident } from "../../../kit/monitoring/alertIncidents";
 import { HEALTHY_METRIC_SERIES, shop } from "../../../kit/monitoring/alertScenarios";
 import { buildMonitoringCommand, installMonitoringPackages } from "../../../kit/monitoring/packages";
@@ -19,15 +20,28 @@ const SCOPE = { namespace: "retail", cluster: "shop" };
 beforeAll(installMonitoringPackages);
 afterAll(() => rmSync(folder, { recursive: true }));
 
+const overwriteClusterLabel = (text: string, external: string, name: string): string =>
+  text.replace(',cluster="shop"', `,cluster="${external}",mysql_cluster="${name}"`);
+
+/** Neither a cluster in the same namespace nor a namesake elsewhere may hide an incident. */
+const HEALTHY_NEIGHBOURS = Object.fromEntries(
+  Object.entries(HEALTHY_METRIC_SERIES).flatMap(([name, values]) => [
+    [overwriteClusterLabel(name, "eu-1", "web"), values],
+    [overwriteClusterLabel(name, "us-1", "shop"), values],
+  ]),
+);
+
 describe.each([
   ["the cluster's own rules", "own", {}],
   ["the shared rules", "shared", {}],
   ["the shared rules with an external cluster label", "shared", { cluster: "eu-1" }],
+  ["the rules for Thanos", "thanos", { cluster: "eu-1" }],
 ])("%s", (_, kind, externalLabels) => {
-  const groups = [
-    ...buildClusterRuleGroups(kind === "own" ? SCOPE : undefined),
-    ...buildInstallationRuleGroups(),
-  ];
+  const isThanos = kind === "thanos";
+  const groups = isThanos
+    ? buildThanosRuleGroups()
+    : [...buildClusterRuleGroups(kind === "own" ? SCOPE : undefined), ...buildInstallationRuleGroups()];
+  const relabel = (text: string): string => (isThanos ? overwriteClusterLabel(text, "eu-1", "shop") : text);
 
   /** Remote write adds an external label to each series that lacks it. */
   function addExternalLabel(name: string): string {
@@ -41,10 +55,10 @@ describe.each([
     checks: object,
   ): string {
     const interval = `${sampleSeconds}s`;
-    const input = Object.entries({ ...HEALTHY_METRIC_SERIES, ...series })
+    const input = Object.entries({ ...(isThanos && HEALTHY_NEIGHBOURS), ...HEALTHY_METRIC_SERIES, ...series })
       .filter(([, values]) => values !== "")
       .map(([name, values]) => ({
-        series: addExternalLabel(name),
+        series: addExternalLabel(relabel(name)),
         values: values
           .replaceAll("#", String((minutes * 60) / sampleSeconds))
           .replace("~", String(sampleSeconds)),
@@ -67,30 +81,33 @@ describe.each([
     return stdout + stderr;
   }
 
-  test.each(Object.entries(ALERT_INCIDENTS).filter(([, { only = kind }]) => only === kind))(
-    "raise exactly the expected alerts: %s",
-    (_title, incident) => {
-      const { fires, minutes = 20 } = incident;
-      const check = {
-        expr: `count by (namespace, cluster, alertname) (max_over_time(ALERTS{alertstate="firing"}[${minutes}m]))`,
-        eval_time: `${minutes}m`,
-        exp_samples: [...new Set(fires)].map((name) => ({
-          labels: `{${shop},alertname="Porpoise${name}"}`,
-          value: fires.filter((other) => other === name).length,
-        })),
-      };
-      expect(runPromtool(incident, { promql_expr_test: [check] })).toContain("SUCCESS");
-    },
-  );
+  test.each(
+    Object.entries(ALERT_INCIDENTS).filter(([, { only }]) => only !== (kind === "own" ? "shared" : "own")),
+  )("raise exactly the expected alerts: %s", (_title, incident) => {
+    const { fires, minutes = 20 } = incident;
+    const check = {
+      expr: `count by (namespace, cluster, mysql_cluster, alertname) (max_over_time(ALERTS{alertstate="firing"}[${minutes}m]))`,
+      eval_time: `${minutes}m`,
+      exp_samples: [...new Set(fires)].map((name) => ({
+        labels: `{${relabel(shop)},alertname="Porpoise${name}"}`,
+        value: fires.filter((other) => other === name).length,
+      })),
+    };
+    expect(runPromtool(incident, { promql_expr_test: [check] })).toContain("SUCCESS");
+  });
 
   test("count a total loss as downtime and name its cause in the page", () => {
     const ratio = {
-      expr: "sum(porpoise:writable:ratio_5m)",
+      expr: `sum(porpoise:writable:ratio_5m{${relabel(shop)}})`,
       eval_time: "20m",
       exp_samples: [{ labels: "{}", value: 0 }],
     };
     const page = {
-      exp_labels: { ...SCOPE, severity: "critical" },
+      exp_labels: {
+        ...SCOPE,
+        ...(isThanos && { cluster: "eu-1", mysql_cluster: "shop" }),
+        severity: "critical",
+      },
       exp_annotations: {
         summary: "MySQL cluster retail/shop has no reachable primary. Available: NoQuorum.",
         description:
