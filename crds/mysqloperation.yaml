@@ -105,6 +105,9 @@ spec:
                 - rule: has(self.verify) == has(oldSelf.verify) && (!has(self.verify) || self.verify == oldSelf.verify)
                   fieldPath: .verify
                   message: "spec.verify: cannot be changed after creation. Create a new MySQLOperation."
+                - rule: has(self.skip) == has(oldSelf.skip) && (!has(self.skip) || self.skip == oldSelf.skip)
+                  fieldPath: .skip
+                  message: "spec.skip: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: "!has(self.switchover) || self.type == 'switchover'"
                   fieldPath: .switchover
                   messageExpression: >-
@@ -149,6 +152,13 @@ spec:
                   fieldPath: .verify
                   messageExpression: >-
                     'spec.verify: is valid only with type verify; got ' + self.type + '. Remove it.'
+                - rule: "!has(self.skip) || self.type == 'skip'"
+                  fieldPath: .skip
+                  messageExpression: >-
+                    'spec.skip: is valid only with type skip; got ' + self.type + '. Remove it.'
+                - rule: "has(self.skip) || self.type != 'skip'"
+                  fieldPath: .skip
+                  message: "spec.skip: is required for type skip. Add the skip block."
                 - rule: "has(self.failover) || self.type != 'failover'"
                   fieldPath: .failover
                   message: "spec.failover: is required for type failover. Add the failover block."
@@ -211,6 +221,7 @@ spec:
                       fence,
                       unfence,
                       verify,
+                      skip,
                     ]
                   description: >-
                     Operation type. For example, switchover changes the primary, restart restarts instances one at a
@@ -406,6 +417,25 @@ spec:
                       description: >-
                         Databases whose checksums are compared across all instances. Defaults to all databases.
                       items: { type: string, minLength: 1, maxLength: 64 }
+                skip:
+                  type: object
+                  required: [gtid]
+                  description: Parameters of a skip operation, which resumes a migration that has stopped at a transaction.
+                  properties:
+                    gtid:
+                      type: string
+                      minLength: 1
+                      maxLength: 90
+                      description: GTID of the failed transaction, as shown in the cluster's Stalled condition.
+                    replaceWith:
+                      type: array
+                      minItems: 1
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: >-
+                        SQL to commit in place of the transaction: either one DDL statement or several row changes.
+                        Names must include the database. Defaults to an empty transaction.
+                      items: { type: string, minLength: 1, maxLength: 16384 }
                 at:
                   type: string
                   enum: [now, window]

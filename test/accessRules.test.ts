@@ -118,7 +118,9 @@ describe("operations", () => {
   });
 
   test.each(types)("admission enforces the rule of type %s", async (type) => {
-    expect(await needs({ type })).toBe(["reconfigure", "promote"].includes(type) ? "trusted" : "allowed");
+    expect(await needs({ type })).toBe(
+      ["reconfigure", "promote", "skip"].includes(type) ? "trusted" : "allowed",
+    );
   });
 
   test.each([...FIELDS.keys()].filter((path) => /^MySQLOperation\.\w+\.(image|\w*Loss)$/.test(path)))(

@@ -12,8 +12,8 @@ export interface ApplierError {
 
 /** Errors about missing, duplicate or unsupported schema objects. Their messages contain no values. */
 const SCHEMA_ERRORS: ReadonlySet<number> = new Set([
-  1007, 1008, 1049, 1050, 1051, 1060, 1061, 1067, 1071, 1091, 1101, 1146, 1273, 1286, 1304, 1305, 1418, 3161,
-  3763, 3822, 6125,
+  1007, 1008, 1049, 1050, 1051, 1060, 1061, 1067, 1071, 1072, 1091, 1101, 1146, 1235, 1273, 1286, 1304, 1305,
+  1418, 3161, 3763, 3822, 6125,
 ]);
 
 const STATEMENT_TYPE =

@@ -16,9 +16,11 @@ export interface SiteChannelState {
   readonly lagMs?: number;
   /** True if a replication thread has stopped and will not restart automatically. */
   readonly isEnded: boolean;
+  readonly isApplierStopped: boolean;
   readonly problem?: string;
   /** A transaction has failed and is not executed yet (progress.ts). */
   readonly hasApplierError?: true;
+  readonly failedGtid?: string;
   /** Transactions that the source is known to have and that are not executed here (progress.ts). */
   readonly missing?: GtidSet;
   /** The source has purged binary logs that this cluster needs. */
@@ -59,6 +61,7 @@ export function parseSiteChannelState(
   const delayMs = 1_000 * Number(row["SQL_Delay"] ?? 0);
   const seen = {
     isEnded,
+    isApplierStopped: row["Replica_SQL_Running"] === "No",
     came,
     executed,
     backlog,

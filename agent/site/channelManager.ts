@@ -65,6 +65,11 @@ export class SiteChannelManager {
     await this.ensureChannel(channel);
   }
 
+  /** Reads the channel without restarting it. */
+  async refresh(): Promise<SiteChannelState | undefined> {
+    return this.progress && this.readChannel(this.progress);
+  }
+
   private async ensureChannel(channel: SiteChannelState | undefined): Promise<void> {
     const { server, session } = this;
     const { host, port, clusterId, delayMs = 0 } = server.followedSite ?? {};

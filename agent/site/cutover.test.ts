@@ -1,6 +1,11 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { ExternalServerState } from "../../api/wire/externalServer";
-import { hasSourceStoppedCommitting, trackSourceQuietPeriod, type SourceQuietPeriod } from "./cutover";
+import {
+  hasSourceStoppedCommitting,
+  MigrationCutover,
+  trackSourceQuietPeriod,
+  type SourceQuietPeriod,
+} from "./cutover";
 
 const CLOSED: ExternalServerState = { gtids: "a", isWritable: false, isSealed: false };
 
@@ -27,4 +32,36 @@ test("a source that administrators can write to must stay read-only and idle for
   expect(finalAt([CLOSED, CLOSED, CLOSED, CLOSED])).toBe(3);
   expect(finalAt([CLOSED, CLOSED, later, later, later, later])).toBe(5);
   expect(finalAt([CLOSED, { ...CLOSED, open: "it" }, CLOSED, CLOSED, CLOSED])).toBe(-1);
+});
+
+const heartbeat = (beat: number, id = "first"): ExternalServerState => ({
+  ...CLOSED,
+  gtids: String(beat),
+  lastChange: { id },
+});
+
+test("only changes to migrated data restart the quiet period", () => {
+  expect(finalAt([0, 1, 2, 3].map((beat) => heartbeat(beat)))).toBe(3);
+  expect(finalAt([0, 1, 2, 3, 4, 5].map((beat) => heartbeat(beat, beat < 2 ? "first" : "second")))).toBe(5);
+});
+
+test("does not promote when a lagging link turns out to have missed changes", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let [beats, changes, promotions, isChanging] = [0, 0, 0, true];
+  const cutover = new MigrationCutover({
+    readSource: () => Promise.resolve(heartbeat(beats++, String(changes))),
+    countMissing() {
+      if (isChanging) changes++;
+      return Promise.resolve(0);
+    },
+    promote: () => Promise.resolve(void promotions++),
+    onError: (error) => expect.unreachable(String(error)),
+  });
+  cutover.requestFor(20_000);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect([changes > 0, promotions]).toEqual([true, 0]);
+  isChanging = false;
+  await vi.advanceTimersByTimeAsync(11_000);
+  expect(promotions).toBeGreaterThan(0);
 });

@@ -5,34 +5,49 @@
 import { EXTERNAL_SERVER_STATE_SCHEMA, type ExternalServerState } from "../../api/wire/externalServer";
 import type { MysqldServer } from "../mysqld/server";
 import { sleep } from "../sleep";
+import { describeAccountChanges, SELECT_ACCOUNT_FINGERPRINTS_SQL } from "./accountChanges";
 import { queryReplicationLink } from "./linkClient";
 
-/** @throws if the link does not respond. */
-export const queryExternalSource = (
+const QUERY_TIMEOUT_MS = 10_000;
+
+/** Account fingerprints become notes and do not leave the pod. @throws if the link does not respond. */
+export async function queryExternalSource(
   server: MysqldServer,
   { check = false } = {},
-): Promise<ExternalServerState> =>
-  queryReplicationLink(server, { about: "outside", check }, EXTERNAL_SERVER_STATE_SCHEMA);
+): Promise<ExternalServerState> {
+  const { accounts, ...state } = await queryReplicationLink(
+    server,
+    { about: "outside", check },
+    EXTERNAL_SERVER_STATE_SCHEMA,
+  );
+  if (!accounts) return state;
+  const own = await server.session("siteWait").query(SELECT_ACCOUNT_FINGERPRINTS_SQL, QUERY_TIMEOUT_MS);
+  return { ...state, notes: [...describeAccountChanges(accounts, own), ...(state.notes ?? [])] };
+}
 
 /**
  * `read_only` still lets administrators write, and managed services offer nothing stricter, so such a source
- * must also commit nothing for this long.
+ * must also leave the migrated data unchanged for this long.
  */
 const QUIET_PERIOD_MS = 3_000;
 
-/** The source has been read-only with this GTID set since `since` (monotonic milliseconds). */
+/** The source has been read-only, and its migrated data unchanged, since `since` (monotonic milliseconds). */
 export interface SourceQuietPeriod {
   readonly gtids: string;
+  readonly changeId: string | undefined;
   readonly since: number;
 }
 
 export function trackSourceQuietPeriod(
   before: SourceQuietPeriod | undefined,
-  { open, gtids }: ExternalServerState,
+  { open, gtids, lastChange }: ExternalServerState,
   now: number,
 ): SourceQuietPeriod | undefined {
   if (open !== undefined) return undefined;
-  return before?.gtids === gtids ? before : { gtids, since: now };
+  const changeId = lastChange?.id;
+  const isQuiet =
+    before && before.changeId === changeId && (changeId !== undefined || before.gtids === gtids);
+  return { gtids, changeId, since: isQuiet ? before.since : now };
 }
 
 export const hasSourceStoppedCommitting = (
@@ -44,11 +59,15 @@ export const hasSourceStoppedCommitting = (
 /** Kept short because downtime starts as soon as the source is made read-only. */
 const POLL_INTERVAL_MS = 200;
 
+/** How long to wait for one GTID set of a source that keeps committing, before reading a newer one. */
+const CATCH_UP = { limitMs: 3_000, pollMs: 25 };
+
 export interface CutoverDependencies {
+  readSource(): Promise<ExternalServerState>;
   /** Returns how many of these GTIDs have not been executed here. */
   countMissing(gtids: string): Promise<number>;
   /** Queues the promotion, which runs only if `isRequested` is still true by then. */
-  promote(isRequested: () => boolean): Promise<void>;
+  promote(isRequested: () => boolean, ignoresBacklog: boolean): Promise<void>;
   onError(error: unknown): void;
 }
 
@@ -58,10 +77,7 @@ export class MigrationCutover {
   private quietPeriod: SourceQuietPeriod | undefined;
   private isWatching = false;
 
-  constructor(
-    private readonly server: MysqldServer,
-    private readonly ports: CutoverDependencies,
-  ) {}
+  constructor(private readonly ports: CutoverDependencies) {}
 
   /** Keeps the cutover request active for `forMs`. The controller renews it repeatedly. */
   requestFor(forMs: number): void {
@@ -69,18 +85,34 @@ export class MigrationCutover {
     if (!this.isWatching) void this.watch();
   }
 
+  private async readQuietSource(): Promise<ExternalServerState | undefined> {
+    const state = await this.ports.readSource();
+    const now = performance.now();
+    this.quietPeriod = trackSourceQuietPeriod(this.quietPeriod, state, now);
+    return hasSourceStoppedCommitting(state, this.quietPeriod, now) ? state : undefined;
+  }
+
+  /**
+   * The link's marker covers only what it has read. Once `gtids` are applied, it has read all of them, so a
+   * marker that is still the same proves that they were heartbeats or other excluded writes.
+   */
+  private async hasAppliedAllChanges({ gtids, isSealed, lastChange }: ExternalServerState): Promise<boolean> {
+    if (isSealed || !lastChange) return (await this.ports.countMissing(gtids)) === 0;
+    const deadline = performance.now() + CATCH_UP.limitMs;
+    while ((await this.ports.countMissing(gtids)) > 0) {
+      if (performance.now() > deadline) return false;
+      await sleep(CATCH_UP.pollMs);
+    }
+    return (await this.readQuietSource())?.lastChange?.id === lastChange.id;
+  }
+
   private async watch(): Promise<void> {
     const isRequested = (): boolean => performance.now() < this.until;
     for (this.isWatching = true; isRequested(); await sleep(POLL_INTERVAL_MS)) {
       try {
-        const state = await queryExternalSource(this.server);
-        const now = performance.now();
-        this.quietPeriod = trackSourceQuietPeriod(this.quietPeriod, state, now);
-        if (
-          hasSourceStoppedCommitting(state, this.quietPeriod, now) &&
-          (await this.ports.countMissing(state.gtids)) === 0
-        )
-          await this.ports.promote(isRequested);
+        const state = await this.readQuietSource();
+        if (state && (await this.hasAppliedAllChanges(state)))
+          await this.ports.promote(isRequested, state.lastChange !== undefined);
       } catch (error) {
         this.quietPeriod = undefined;
         this.ports.onError(error);

@@ -24,6 +24,7 @@ const MAX_SAMPLES = 256;
 
 interface Failure {
   readonly message: string;
+  readonly gtid: string | undefined;
   /** The failure is over when these are executed. */
   readonly gtids: GtidSet;
   retries: number;
@@ -77,7 +78,7 @@ export class ReplicationProgress {
       isCurrent: isHealthy && lagMs <= MAX_CAUGHT_UP_LAG_MS + channel.delayMs,
       lagMs: isHealthy || lagMs > 0 ? lagMs : undefined,
       problem,
-      hasApplierError: this.applierFailure && true,
+      ...(this.applierFailure && { hasApplierError: true, failedGtid: this.applierFailure.gtid }),
       missing: this.findMissing(channel),
     };
   }
@@ -112,6 +113,7 @@ export class ReplicationProgress {
       retryAt: now + RETRY_BACKOFF.initialMs,
       ...this.applierFailure,
       message: error.message,
+      gtid: error.gtid,
       gtids: error.gtid === undefined ? came : parseGtidSet(error.gtid),
     };
   }

@@ -7,8 +7,10 @@
  */
 import { getErrorMessage } from "../../lib/errorMessage";
 import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
 import type {
   DemotionNotice,
+  TransactionSkipRequest,
   WriterRoleResponse,
   WriterRoleRequest,
   SiteReplicationStatus,
@@ -32,6 +34,7 @@ import {
   findSiteCommandBlocker,
   type SiteRolePhase,
 } from "./phase";
+import { FailedTransactionSkipper } from "./failedTransaction";
 import { SiteFailback } from "./failback";
 import { isSourceOrReplicaCluster, isNewReplicaCluster, loadSiteDemotion, readSiteWriterRows } from "./rows";
 import { buildInsertSiteRowSql, SELECT_GTID_SETS_SQL, SITE_SESSION_NAME, CREATE_SITE_TABLE_SQL } from "./sql";
@@ -77,6 +80,7 @@ export class SiteRoleManager {
   /** Set once this leader has blocked writes for a failback. */
   private failback: SiteFailback | undefined;
   private cutOver: MigrationCutover | undefined;
+  private skipper: FailedTransactionSkipper | undefined;
   private remoteCluster: RemoteClusterMonitor;
   /** Serialises work, so that each task sees the phase that the previous one left. */
   private readonly enqueue = createSerialQueue();
@@ -134,7 +138,7 @@ export class SiteRoleManager {
   /** Called when this member is no longer the leader. The caller must have killed the site session. */
   reset(): void {
     this.cutOver?.requestFor(0);
-    this.phase = this.term = this.problem = this.failback = this.cutOver = undefined;
+    this.phase = this.term = this.problem = this.failback = this.cutOver = this.skipper = undefined;
     this.channelManager = new SiteChannelManager(this.server);
     this.remoteCluster = new RemoteClusterMonitor(this.server);
     this.rows = [];
@@ -148,6 +152,7 @@ export class SiteRoleManager {
     if (request.do === "return") return this.handleFailbackCommand(request);
     if (request.do === "ask") return this.reportExternalSource(request.check);
     if (request.do === "cutOver") return this.requestCutover(request.forMs);
+    if (request.do === "skip") return this.skipFailedTransaction(request);
     if (request.do === "far") return this.remoteCluster.waitForGtids(request.gtids, request.forMs);
     return this.enqueue(async () => {
       this.phase ??= this.derivePhase();
@@ -291,7 +296,7 @@ export class SiteRoleManager {
   }
 
   /** Returns the number of received transactions that must be applied first, or 0 once promoted. */
-  private async forcePromotion(epoch: number): Promise<number> {
+  private async forcePromotion(epoch: number, { ignoresBacklog = false } = {}): Promise<number> {
     const { server, session } = this;
     const { clusterIds: ids, deposed: told } = server;
     await this.reconcile();
@@ -302,7 +307,7 @@ export class SiteRoleManager {
     if (typeof row === "string") throw new SiteCommandRejectedError(row);
     if (findLatestSiteRowByKind("taken", this.rows, ids)?.epoch === epoch) return 0;
     const { backlog = 0 } = this.channelManager.channel ?? {};
-    if (backlog > 0) return backlog;
+    if (backlog > 0 && !ignoresBacklog) return backlog;
     await this.channelManager.removeChannel();
     // Only on a replica cluster are the GTIDs that the other cluster is missing known to change no data.
     const gtids =
@@ -329,14 +334,15 @@ export class SiteRoleManager {
    * happened.
    */
   private async requestCutover(forMs: number): Promise<WriterRoleResponse> {
-    const take = async (isWanted: () => boolean): Promise<void> => {
+    const take = async (isWanted: () => boolean, ignoresBacklog: boolean): Promise<void> => {
       if (isWanted() && this.phase?.is === "follows")
-        await this.forcePromotion((this.status?.epoch ?? 0) + 1);
+        await this.forcePromotion((this.status?.epoch ?? 0) + 1, { ignoresBacklog });
       if (this.phase?.is !== "follows") this.cutOver?.requestFor(0);
     };
-    this.cutOver ??= new MigrationCutover(this.server, {
+    this.cutOver ??= new MigrationCutover({
+      readSource: () => queryExternalSource(this.server),
       countMissing: (gtids) => this.countMissing(gtids),
-      promote: (isWanted) => this.enqueue(() => take(isWanted)),
+      promote: (isWanted, ignoresBacklog) => this.enqueue(() => take(isWanted, ignoresBacklog)),
       onError: (error) =>
         this.server.options.log("cutover attempt failed; retrying", { error: getErrorMessage(error) }),
     });
@@ -345,6 +351,24 @@ export class SiteRoleManager {
     return forMs > 0 && this.phase?.is === "follows"
       ? this.reportExternalSource(false)
       : this.buildResponse();
+  }
+
+  private async skipFailedTransaction(request: TransactionSkipRequest): Promise<WriterRoleResponse> {
+    const { channelManager } = this;
+    this.skipper ??= new FailedTransactionSkipper({
+      enqueue: this.enqueue,
+      session: () => this.session,
+      removeChannel: () => channelManager.removeChannel(),
+      readChannel: async () => {
+        if (this.phase?.is !== "follows" || this.server.followedSite?.clusterId !== EXTERNAL_SERVER_ID)
+          throw new SiteCommandRejectedError("the cluster does not replicate from an external server");
+        const channel = await channelManager.refresh();
+        this.assertLeader();
+        return channel;
+      },
+    });
+    const skip = await this.skipper.handle(request);
+    return { ...(await this.buildResponse()), skip };
   }
 
   private async skipGtids(gtids: string, forMs: number): Promise<number> {

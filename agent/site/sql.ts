@@ -1,6 +1,6 @@
 /** SQL statements for replication between clusters. */
 import { isIP } from "node:net";
-import { escape } from "mysql2";
+import { escape, escapeId } from "mysql2";
 import type { SourceClusterIntent } from "../../api/wire/site";
 import type { MysqlCredentials } from "../mysqld/options";
 import { toSourceDelaySeconds } from "../mysqld/sql";
@@ -71,11 +71,12 @@ const ON_CHANNEL = `FOR CHANNEL '${SITE_CHANNEL_NAME}'`;
 /** Returns the source's commit time of the last received transaction, or 0 if there is none. */
 export const SELECT_LAST_RECEIVED_COMMIT_TIME_SQL = `SELECT UNIX_TIMESTAMP(last_queued_transaction_immediate_commit_timestamp) seconds FROM performance_schema.replication_connection_status WHERE channel_name = '${SITE_CHANNEL_NAME}'`;
 
-/** The first worker that failed: later ones only give up to preserve the commit order. */
+/** The earliest transaction that failed. Workers with error 3030 only gave up to preserve the commit order. */
 export const READ_WORKER_ERROR = `SELECT w.last_error_number errno, w.last_error_message message, e.error_name symbol
   FROM performance_schema.replication_applier_status_by_worker w
   LEFT JOIN performance_schema.events_errors_summary_global_by_error e ON e.error_number = w.last_error_number
-  WHERE w.channel_name = '${SITE_CHANNEL_NAME}' AND w.last_error_number <> 0 ORDER BY w.last_error_timestamp LIMIT 1`;
+  WHERE w.channel_name = '${SITE_CHANNEL_NAME}' AND w.last_error_number <> 0
+  ORDER BY w.last_error_number = 3030, SUBSTRING_INDEX(w.applying_transaction, ':', -1) + 0 LIMIT 1`;
 
 /** Deleting the relay log loses nothing, because the link resends what was not applied. */
 export const REMOVE_SITE_CHANNEL_SQL = [
@@ -93,12 +94,20 @@ const MIN_APPLIER_WORKERS = 16;
  * Filters out an external server's accounts and its provider's tables; their GTIDs are still replicated.
  * mysqld forgets the filter when it restarts, so it is set before each start of the channel.
  */
-function buildFilterSql({ databases = [] }: ExternalSourceFilter): string {
+function buildFilterSql({ databases = [], excludedTables = [] }: ExternalSourceFilter): string {
   const only = databases.map((name) => escape(`${name.replace(/[_%\\]/g, "\\$&")}.%`)).join(", ");
-  return `CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE=('mysql.%', 'sys.%', 'porpoise%.%'), REPLICATE_WILD_DO_TABLE=(${only}) ${ON_CHANNEL}`;
+  const excluded = excludedTables
+    .map((entry) =>
+      entry
+        .split(/\.(.*)/s, 2)
+        .map((part) => escapeId(part, true))
+        .join("."),
+    )
+    .join(", ");
+  return `CHANGE REPLICATION FILTER REPLICATE_IGNORE_TABLE=(${excluded}), REPLICATE_WILD_IGNORE_TABLE=('mysql.%', 'sys.%', 'porpoise%.%'), REPLICATE_WILD_DO_TABLE=(${only}) ${ON_CHANNEL}`;
 }
 
-type ExternalSourceFilter = Pick<SourceClusterIntent, "databases">;
+type ExternalSourceFilter = Pick<SourceClusterIntent, "databases" | "excludedTables">;
 
 export type ReplicationLinkEndpoint = Required<Pick<SourceClusterIntent, "host" | "port" | "delayMs">>;
 

@@ -67,8 +67,13 @@ function buildReplicaStatus(input: SiteStatusInput, { now, wall }: Clock): Parti
   };
 }
 
-const describeGap = ({ hasApplierError, missing }: SiteChannelState): Partial<SiteReplicationStatus> => ({
+const describeGap = ({
   hasApplierError,
+  failedGtid,
+  missing,
+}: SiteChannelState): Partial<SiteReplicationStatus> => ({
+  hasApplierError,
+  failedGtid,
   missingGtids: missing?.size ? formatGtidSet(missing) : undefined,
 });
 

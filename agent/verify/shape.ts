@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { escape } from "mysql2";
 import { quoteIdentifier } from "../../api/mysql/scopes";
+import { translateMariadbCollation } from "../../api/mysql/mariadbCollations";
 import type { SqlRow } from "../mysqld/session";
 
 export interface TableShape {
@@ -71,7 +72,7 @@ export function parseTableShape(
 const normaliseAcrossVersions = ({ name, type, collation, position }: SqlRow): readonly unknown[] => [
   name,
   String(type).replace("geometrycollection", "geomcollection"),
-  String(collation ?? "").replace(/^utf8_/, "utf8mb3_"),
+  translateMariadbCollation(String(collation ?? "")).replace(/^utf8_/, "utf8mb3_"),
   Number(position ?? 0),
 ];
 

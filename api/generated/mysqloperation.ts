@@ -84,6 +84,14 @@ export interface MySQLOperationSpecVerify {
   readonly databases?: readonly string[];
 }
 
+/** Parameters of a skip operation, which resumes a migration that has stopped at a transaction. */
+export interface MySQLOperationSpecSkip {
+  /** GTID of the failed transaction, as shown in the cluster's Stalled condition. */
+  readonly gtid: string;
+  /** SQL to commit in place of the transaction: either one DDL statement or several row changes. Names must include the database. Defaults to an empty transaction. */
+  readonly replaceWith?: readonly string[];
+}
+
 /** The action to perform. Only cancel and ttl can be changed after creation. */
 export interface MySQLOperationSpec {
   /** Name of the MySQLCluster. Immutable, like all fields except cancel and ttl. */
@@ -104,7 +112,8 @@ export interface MySQLOperationSpec {
     | "rotate"
     | "fence"
     | "unfence"
-    | "verify";
+    | "verify"
+    | "skip";
   /** Parameters of a switchover operation. */
   readonly switchover?: MySQLOperationSpecSwitchover;
   /** Parameters of a failover operation, which recovers from quorum loss. */
@@ -127,6 +136,8 @@ export interface MySQLOperationSpec {
   readonly unfence?: MySQLOperationSpecUnfence;
   /** Parameters of a verify operation. */
   readonly verify?: MySQLOperationSpecVerify;
+  /** Parameters of a skip operation, which resumes a migration that has stopped at a transaction. */
+  readonly skip?: MySQLOperationSpecSkip;
   /** When the operation starts. With window, it waits for one of the cluster's maintenance.windows without blocking other operations. Default: "now". */
   readonly at?: "now" | "window";
   /** Time limit after which the operation fails, capped at 7d. It is counted from creation or, with at: window, from the start of the operation. An operation that is still queued at the limit is not started. Default: "1h". */

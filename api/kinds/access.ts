@@ -40,6 +40,8 @@ export const ACCESS_RULES = {
   "operation:reconfigure": "trusted",
   /** It rewrites the spec of a second cluster, which may not admit the requester at all. */
   "operation:promote": "trusted",
+  /** It discards a transaction, and runs SQL with the agent's privileges. */
+  "operation:skip": "trusted",
   checkPromotion: "allowed",
 } as const satisfies Record<string, AccessLevel>;
 

@@ -35,6 +35,7 @@ export const SUPPORTED_OPERATION_TYPES = [
   "failover",
   "verify",
   "promote",
+  "skip",
 ] as const;
 export type SupportedOperationType = (typeof SUPPORTED_OPERATION_TYPES)[number];
 

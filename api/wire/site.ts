@@ -12,6 +12,7 @@ import {
   listSchema,
   literal,
   patternSchema,
+  enumSchema,
   maybe,
   parseWireMessageJson,
   stringSchema,
@@ -73,6 +74,8 @@ export const SOURCE_CLUSTER_INTENT_SCHEMA = objectSchema({
   hasArchive: maybe(booleanSchema),
   /** For an external server: the databases to replicate. Defaults to all. */
   databases: maybe(listSchema(stringSchema)),
+  /** For an external server: the tables whose rows are not replicated, as `database.table`. */
+  excludedTables: maybe(listSchema(stringSchema)),
 });
 export type SourceClusterIntent = InferMessage<typeof SOURCE_CLUSTER_INTENT_SCHEMA>;
 
@@ -81,6 +84,26 @@ export type SourceClusterIntent = InferMessage<typeof SOURCE_CLUSTER_INTENT_SCHE
  * reconciles.
  */
 export const PROMOTION_REQUEST_TTL_MS = 15_000;
+
+/** Commits `statements`, or an empty transaction, in place of the transaction that the applier cannot execute. */
+const TRANSACTION_SKIP_REQUEST_SCHEMA = objectSchema({
+  do: literal("skip"),
+  /** Repeating a request with the same ID returns its progress. */
+  id: stringSchema,
+  gtid: gtidSetSchema,
+  statements: listSchema(stringSchema),
+  /** False once the operation is cancelled. */
+  mayStart: booleanSchema,
+});
+export type TransactionSkipRequest = InferMessage<typeof TRANSACTION_SKIP_REQUEST_SCHEMA>;
+
+const TRANSACTION_SKIP_REPORT_SCHEMA = objectSchema({
+  /** `executed` means that the GTID was committed, but not by this request on this leader. */
+  state: enumSchema("waiting", "running", "committed", "executed", "rejected", "failed"),
+  /** What it waits for, why it was rejected or failed, or the error of the transaction that it replaced. */
+  detail: maybe(stringSchema),
+});
+export type TransactionSkipReport = InferMessage<typeof TRANSACTION_SKIP_REPORT_SCHEMA>;
 
 export const WRITER_ROLE_REQUEST_SCHEMA = variant("do", [
   /** Pauses writes for `forMs` and returns the committed transactions. */
@@ -121,6 +144,7 @@ export const WRITER_ROLE_REQUEST_SCHEMA = variant("do", [
   objectSchema({ do: literal("want"), forMs: countSchema }),
   /** Returns the remote cluster's equivalent of the response to `await`. */
   objectSchema({ do: literal("far"), gtids: gtidSetSchema, forMs: countSchema }),
+  TRANSACTION_SKIP_REQUEST_SCHEMA,
 ]);
 export type WriterRoleRequest = InferMessage<typeof WRITER_ROLE_REQUEST_SCHEMA>;
 
@@ -151,6 +175,8 @@ export const SITE_STATUS_SCHEMA = objectSchema({
   problem: maybe(stringSchema),
   /** The problem is a transaction that the applier cannot execute. */
   hasApplierError: maybe(booleanSchema),
+  /** That transaction's GTID, if known. */
+  failedGtid: maybe(gtidSetSchema),
   /** Transactions that the source is known to have and this cluster lacks. */
   missingGtids: maybe(gtidSetSchema),
   /** How long this leader has observed nothing arriving through the link. */
@@ -209,6 +235,7 @@ export const WRITER_ROLE_RESPONSE_SCHEMA = objectSchema({
   needsCopy: maybe(booleanSchema),
   /** For `ask` and `cutOver`: the external server's state. `missing` is then relative to that server. */
   outside: maybe(EXTERNAL_SERVER_STATE_SCHEMA),
+  skip: maybe(TRANSACTION_SKIP_REPORT_SCHEMA),
   /** For `far`: the remote cluster is requesting the writer role. */
   asks: maybe(booleanSchema),
 });

@@ -125,10 +125,12 @@ async function executeEffect(
   if (effect === "stop") return { steps: buildStep("Skipped"), end: buildAbortedOutcome(situation) };
   if (status.problem !== undefined) return waitFor(`replication to resume: ${status.problem}`);
   if (outside?.open !== undefined) return waitFor(outside.open);
+  const { object } = outside?.lastChange ?? {};
+  const lastChange = object === undefined ? "" : ` (the last change was to ${object})`;
   return waitFor(
     missing > 0
-      ? `at least ${formatCount(missing, "remaining transaction")} to be applied`
-      : `${getSourceName(situation)} to stop committing transactions`,
+      ? `at least ${formatCount(missing, "remaining transaction")} to be applied${lastChange}`
+      : `${getSourceName(situation)} to stop changing the migrated data${lastChange}`,
   );
 }
 

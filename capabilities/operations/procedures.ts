@@ -9,6 +9,7 @@ import { rebuildProcedure } from "./rebuild";
 import { reconfigureProcedure } from "./reconfigure";
 import { restartProcedure } from "./restart";
 import { rotateProcedure } from "./rotate";
+import { skipTransactionProcedure } from "./skipTransaction";
 import { switchoverProcedure } from "./switchover";
 import { upgradeProcedure } from "./upgrade";
 import { dataVerificationProcedure } from "./verify";
@@ -27,4 +28,5 @@ export const OPERATION_PROCEDURES: Readonly<Record<SupportedOperationType, Opera
   failover: failoverProcedure,
   verify: dataVerificationProcedure,
   promote: promoteProcedure,
+  skip: skipTransactionProcedure,
 };

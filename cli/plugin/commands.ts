@@ -19,6 +19,7 @@ import { recoverCommand } from "./commands/recover";
 import { reportCommand } from "./commands/report";
 import { restartCommand } from "./commands/restart";
 import { restoreCommand } from "./commands/restore";
+import { skipTransactionCommand } from "./commands/skipTransaction";
 import { sqlCommand } from "./commands/sql";
 import { startClusterCommand } from "./commands/start";
 import { statusCommand } from "./commands/status";
@@ -57,6 +58,7 @@ const MANAGEMENT_COMMANDS: readonly CliCommand[] = [
     recoverCommand,
     preflightCommand,
     promoteCommand,
+    skipTransactionCommand,
     linkCommand,
     cancelCommand,
   ],

@@ -55,6 +55,7 @@ import {
 import { mutateSampleBytes, mutateSampleJson } from "./mutate";
 import * as samples from "./corpus";
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
+import { checkReplicatedStatement, REPLICATED_STATEMENT_CORPUS } from "./replicatedStatements";
 
 export interface FuzzTarget {
   readonly name: string;
@@ -368,6 +369,11 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     generateInput: createByteMutator(samples.SQL_FILE_CORPUS),
     read: (file) =>
       assertChunkSizeIndependent((size) => collectText(decodeSqlFile(splitIntoChunks(file, size)))),
+  },
+  {
+    name: "replicated-statements",
+    generateInput: createByteMutator(REPLICATED_STATEMENT_CORPUS),
+    read: checkReplicatedStatement,
   },
   { name: "tablespaces", generateInput: corruptTablespace, read: checkCorruptedTablespace },
   { name: "mysql-logs", generateInput: createByteMutator(samples.QUERY_LOG_CORPUS), read: checkQueryLogs },

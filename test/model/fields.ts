@@ -13,6 +13,7 @@ export const EXEMPTIONS: readonly (readonly [RegExp, reason: string])[] = [
     "It takes effect only when a cluster is created.",
   ],
   [/alerts\.runbookUrl$/, "It only appears in a PrometheusRule, and neither environment runs Prometheus."],
+  [/Operation\.skip$/, "It needs an external server."],
   [/Cluster\.group$/, "It needs topology: group, to which an existing cluster cannot change."],
   [/Cluster\.replicaOf$|Restore\.followed$/, "It needs a second cluster."],
   [

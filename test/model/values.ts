@@ -82,6 +82,7 @@ const VALUES_BY_PATH: readonly (readonly [RegExp, Values])[] = [
   [/\.store$|stores\[\]\.name$/, reference("main")],
   [/\.pool$|readReplicas\[\]\.name$/, values(["reports"], ["primary"])],
   [/Operation\.\w+\.(to|instances\[\])$/, values(["shop-0", "shop-1", "shop-2"], ["shop-0-0"])],
+  [/skip\.gtid$/, values(["3e11fa47-71ca-11e1-9e33-c80aa9429562:23"], [])],
   [/(amespace|Namespaces\[\])$/, values([], ["absent"])],
   [/password\.key$|encryption\.key$/, reference("password")],
   [/From\[\]\.key$/, reference("my.cnf")],

@@ -8,6 +8,7 @@ import { rebuildRules } from "./rebuild";
 import { reconfigureRules } from "./reconfigure";
 import { restartOperationRules } from "./restart";
 import { rotateOperationRules } from "./rotate";
+import { skipTransactionRules } from "./skipTransaction";
 import { switchoverRules } from "./switchover";
 import { upgradeOperationRules } from "./upgrade";
 import { verifyOperationRules } from "./verify";
@@ -27,4 +28,5 @@ export const RULES_BY_OPERATION_TYPE: Readonly<Partial<Record<OperationType, Ope
   fence: fenceRules,
   unfence: unfenceRules,
   verify: verifyOperationRules,
+  skip: skipTransactionRules,
 };

@@ -12,10 +12,11 @@ import { SELECT_GTID_EXECUTED } from "../../api/wire/externalServer";
 import { parseWireMessageJson } from "../../api/wire/schema";
 import { connectToBinlogSource } from "../backup/archiver/source";
 import { ExternalReadOnlySession } from "../migration/reader";
-import { ExternalServerSession, type CommittedGtidReader } from "../migration/server";
+import { ExternalServerSession } from "../migration/server";
 import { readExternalSourceState } from "../migration/state";
 import { readRemotePrimary } from "./remotePrimary";
 import type { ClusterBinlogFeed } from "./clusterFeed";
+import type { ExternalCommitTracker } from "./externalCommits";
 
 const SOURCE_TIMEOUT_MS = 3_000;
 
@@ -25,7 +26,7 @@ export class LinkQueryHandler {
   constructor(
     private readonly config: ReplicationLinkConfig,
     private readonly feed: ClusterBinlogFeed | undefined,
-    private readonly committed: CommittedGtidReader,
+    private readonly tracker: ExternalCommitTracker,
   ) {}
 
   /** Returns the response as JSON, or undefined if the statement is not an agent query. */
@@ -56,7 +57,7 @@ export class LinkQueryHandler {
     const { config } = this;
     if ("outside" in config) {
       const server = await ExternalServerSession.connectToAny(config.outside, SOURCE_TIMEOUT_MS);
-      return this.committed(server).finally(() => server.close());
+      return this.tracker.committed(server).finally(() => server.close());
     }
     if (!config.live) return undefined;
     const session = await connectToBinlogSource({ ...config.live, connectMs: SOURCE_TIMEOUT_MS });
@@ -65,7 +66,8 @@ export class LinkQueryHandler {
   }
 
   private async dispatch(question: LinkQuery): Promise<object> {
-    const { config, committed } = this;
+    const { config, tracker } = this;
+    const { committed } = tracker;
     if (question.about === "feed") return this.describeFeed(question.withSource === true);
     if (question.about === "far") {
       if ("outside" in config || !config.live)
@@ -74,8 +76,10 @@ export class LinkQueryHandler {
     }
     if (!("outside" in config))
       throw new Error("the replication link is not configured to connect to an external server");
-    if (question.about === "outside")
-      return readExternalSourceState(config, { checked: question.check, committed });
+    if (question.about === "outside") {
+      const state = await readExternalSourceState(config, { checked: question.check, committed });
+      return { ...state, lastChange: tracker.filter?.lastChange };
+    }
     this.reader ??= new ExternalReadOnlySession(config.outside, committed);
     return { answers: await this.reader.read(question.statements) };
   }

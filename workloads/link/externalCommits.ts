@@ -7,6 +7,7 @@ import type { GtidSet } from "../../api/mysql/gtid";
 import { buildAnchorGtidSet } from "../migration/positions";
 import type { ExternalServerSession } from "../migration/server";
 import type { SyntheticGtidAssigner } from "./gtidAssigner";
+import type { MigrationEventFilter } from "./migrationFilter";
 
 /** How long to wait for the feed to read the most recently logged events. */
 const WAIT_MS = 1_500;
@@ -15,6 +16,8 @@ const POLL_INTERVAL_MS = 2;
 export class ExternalCommitTracker {
   /** The GTID assigner of the most recent replica, if it replicates by position. */
   numbering: SyntheticGtidAssigner | undefined;
+  /** The filter of the most recent replica, for as long as it is connected. */
+  filter: MigrationEventFilter | undefined;
 
   /**
    * If the feed is still behind, returns a GTID that no member has unless the data was copied at exactly that

@@ -1,9 +1,9 @@
 /**
  * Streams an external server's binary log to one replica, event by event, because MySQL 5.7 does not record
  * transaction lengths. As in liveFeed.ts, only committed transactions are sent, although MariaDB and MySQL
- * without GTIDs do not distinguish committed from logged. The replica's own filter excludes the source's
- * accounts (agent/site/sql.ts).
+ * without GTIDs do not distinguish committed from logged. migrationFilter.ts removes what is not migrated.
  */
+import { randomInt, randomUUID } from "node:crypto";
 import {
   BINLOG_EVENT,
   parseBinlogEventHeader,
@@ -12,20 +12,17 @@ import {
   EVENT_HEADER_BYTES,
   BINLOG_MAGIC,
 } from "../../api/mysql/binlog";
-import { EVENT_CHECKSUM_BYTES, readQueryDatabase, findQueryTextOffset } from "../../api/mysql/events";
 import { EMPTY_GTID_SET, type GtidSet } from "../../api/mysql/gtid";
 import type { ExternalLinkSource } from "../../api/wire/link";
 import { BINLOG_CONTROL_EVENT_TYPES, type BinlogEventChunk } from "../backup/archiver/events";
 import { encodeBinlogDumpGtidCommand, encodeBinlogDumpCommand } from "../backup/archiver/encode";
-import { BinlogStream, BINLOG_READER_SERVER_ID, getConnectionSocket } from "../backup/archiver/source";
-import { rewriteDefiner } from "../migration/definer";
+import { BinlogStream, getConnectionSocket } from "../backup/archiver/source";
 import { formatMariadbGtid, findMariadbResumePosition } from "../migration/mariadb";
-import { targetsExcludedDatabase } from "../migration/databaseFilter";
 import { findLastBinlogAnchor, type ExternalBinlogPosition } from "../migration/positions";
 import { ExternalServerSession } from "../migration/server";
-import { readEventHeaderFields, buildQueryEvent, replaceEventTail } from "./events";
 import type { LiveBinlogFeedOptions } from "./liveFeed";
-import { MariadbBinlogTranslator } from "./mariadb";
+import { MariadbBinlogTranslator, type TranslatedEvent } from "./mariadb";
+import { MigrationEventFilter } from "./migrationFilter";
 import { SyntheticGtidAssigner } from "./gtidAssigner";
 import type { ExternalCommitTracker } from "./externalCommits";
 import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
@@ -37,7 +34,10 @@ const QUERY_TIMEOUT_MS = 15_000;
 /** The link inspects statements and all MariaDB events, and holds several copies of each in memory. */
 const MAX_INSPECTED_EVENT_BYTES = 32 * 2 ** 20;
 /** Uses the variable names from before MySQL 8.0.26. The period is in nanoseconds. */
-const LEGACY_DUMP_SETTINGS = "SET @master_binlog_checksum = 'CRC32', @master_heartbeat_period = 5000000000";
+const LEGACY_DUMP_SETTINGS =
+  "SET @master_binlog_checksum = 'CRC32', @master_heartbeat_period = 5000000000, @slave_uuid = UUID()";
+/** MariaDB disconnects any other reader with the same server ID, so each connection has its own. */
+const pickReaderServerId = (): number => randomInt(2 ** 31, 2 ** 32 - 2);
 
 /**
  * An event that is being received. `left` counts the bytes still to arrive, and `gathered` buffers an
@@ -46,14 +46,16 @@ const LEGACY_DUMP_SETTINGS = "SET @master_binlog_checksum = 'CRC32', @master_hea
 interface PendingEvent {
   left: number;
   readonly gathered?: Buffer[];
-  /** Whether the replica already has the event. */
+  /** Whether the replica already has the event, or receives a substitute. */
   readonly isDropped?: boolean;
+  readonly substitute?: readonly TranslatedEvent[];
 }
 
 export class ExternalBinlogFeed {
   known: GtidSet = EMPTY_GTID_SET;
   private readonly out: BinlogSender;
   private readonly mariadb: MariadbBinlogTranslator | undefined;
+  private readonly filter: MigrationEventFilter;
   private numbering: SyntheticGtidAssigner | undefined;
   private pending: PendingEvent | undefined;
 
@@ -63,8 +65,8 @@ export class ExternalBinlogFeed {
     private readonly identity: string,
   ) {
     this.out = options.out;
-    if (sourceServer.isMariadb)
-      this.mariadb = new MariadbBinlogTranslator(findMariadbResumePosition(options.known));
+    this.filter = new MigrationEventFilter(options.destination, randomUUID());
+    if (sourceServer.isMariadb) this.mariadb = new MariadbBinlogTranslator(options.known);
   }
 
   /** Runs until the source fails or the signal is aborted, and then rejects. */
@@ -73,7 +75,11 @@ export class ExternalBinlogFeed {
     try {
       const feed = new ExternalBinlogFeed(options, sourceServer, await sourceServer.identify());
       const dump = await feed.beginDump();
-      return await feed.forward(dump).finally(() => dump.close());
+      options.log.filter = feed.filter;
+      return await feed.forward(dump).finally(() => {
+        dump.close();
+        if (options.log.filter === feed.filter) options.log.filter = undefined;
+      });
     } finally {
       sourceServer.close();
     }
@@ -109,13 +115,13 @@ export class ExternalBinlogFeed {
       const position = findMariadbResumePosition(known).map(formatMariadbGtid).join(",");
       const settings = `${LEGACY_DUMP_SETTINGS}, @mariadb_slave_capability = 4, @slave_connect_state = '${position}'`;
       // MariaDB uses COM_BINLOG_DUMP without a file name, and takes the position from the session.
-      return { settings, command: encodeBinlogDumpCommand("", BINLOG_MAGIC.length, BINLOG_READER_SERVER_ID) };
+      return { settings, command: encodeBinlogDumpCommand("", BINLOG_MAGIC.length, pickReaderServerId()) };
     }
     // A server without GTID tag support cannot parse a set that contains tags.
     const plain = new Map([...known].filter(([source]) => !source.includes(":") || this.known.has(source)));
     return {
       settings: LEGACY_DUMP_SETTINGS,
-      command: encodeBinlogDumpGtidCommand(plain, BINLOG_READER_SERVER_ID),
+      command: encodeBinlogDumpGtidCommand(plain, pickReaderServerId()),
     };
   }
 
@@ -130,7 +136,7 @@ export class ExternalBinlogFeed {
     return encodeBinlogDumpCommand(
       `${base}.${String(anchor.file).padStart(6, "0")}`,
       anchor.position,
-      BINLOG_READER_SERVER_ID,
+      pickReaderServerId(),
     );
   }
 
@@ -162,6 +168,7 @@ export class ExternalBinlogFeed {
   }
 
   private async beginTransaction(type: number, original: Buffer): Promise<void> {
+    this.filter.beginTransaction();
     if (this.numbering) {
       for (const event of this.numbering.next(original)) await this.send(event);
       return;
@@ -182,9 +189,17 @@ export class ExternalBinlogFeed {
     this.numbering?.advancePosition(header);
     if (this.numbering?.isKnown === true) return { left: length, isDropped: true };
     const isInspected =
-      (type === BINLOG_EVENT.query || this.mariadb !== undefined) && length <= MAX_INSPECTED_EVENT_BYTES;
+      (this.filter.needsEvent(type) || this.mariadb !== undefined) && length <= MAX_INSPECTED_EVENT_BYTES;
     if (isInspected) return { left: length, gathered: [] };
-    if (this.mariadb) throw new Error("MariaDB sent a row larger than 32 MiB, which cannot be replicated");
+    if (this.mariadb)
+      return { left: length, isDropped: true, substitute: this.mariadb.translateOversized(header) };
+    if (this.filter.isHoldingEvents)
+      return {
+        left: length,
+        isDropped: true,
+        substitute: [{ header, reason: "it is an XA transaction with a statement larger than 32 MiB" }],
+      };
+    this.filter.noteUnreadEvent(type);
     this.count(header);
     return { left: length };
   }
@@ -197,22 +212,10 @@ export class ExternalBinlogFeed {
     else if (pending.isDropped !== true) await this.out.stream(bytes);
     if (pending.left > 0) return;
     this.pending = undefined;
-    if (pending.gathered === undefined) return;
-    const whole = Buffer.concat(pending.gathered);
-    for (const event of this.mariadb?.translate(whole) ?? [whole])
-      for (const rewritten of event.readUInt8(4) === BINLOG_EVENT.query
-        ? this.rewriteQueryEvent(event)
-        : [event])
-        await this.send(rewritten);
-  }
-
-  private rewriteQueryEvent(event: Buffer): readonly Buffer[] {
-    const { destination } = this.options;
-    const text = event.subarray(findQueryTextOffset(event), -EVENT_CHECKSUM_BYTES);
-    if (targetsExcludedDatabase(text.toString("utf8", 0, 4_096), readQueryDatabase(event), destination))
-      return ["BEGIN", "COMMIT"].map((sql) => buildQueryEvent(readEventHeaderFields(event), sql));
-    const rewritten = rewriteDefiner(text, destination);
-    return [rewritten === text ? event : replaceEventTail(event, findQueryTextOffset(event), rewritten)];
+    const whole = pending.gathered && Buffer.concat(pending.gathered);
+    const events = whole ? (this.mariadb?.translate(whole) ?? [whole]) : pending.substitute;
+    for (const event of events ?? [])
+      for (const filtered of this.filter.filter(event)) await this.send(filtered);
   }
 
   private async send(event: Buffer): Promise<void> {

@@ -87,7 +87,7 @@ async function serve(
 ): Promise<void> {
   const disconnected = new AbortController();
   socket.on("close", () => disconnected.abort(new Error("the replica disconnected")));
-  const questions = new LinkQueryHandler(config, feed, log.committed);
+  const questions = new LinkQueryHandler(config, feed, log);
   const server = { uuid, id: SERVER_ID, seconds: 0, ask: (text: string) => questions.answer(text) };
   const request = await acceptReplicaConnection(socket, config.own, server, () =>
     unauthenticated.delete(socket),

@@ -2,12 +2,24 @@
  * Translates MariaDB's binary log into the MySQL 5.7 format, because MySQL cannot read MariaDB's GTID or row
  * events. The state lasts for one connection. Pure.
  *
- * Sources: MariaDB's "Replication Protocol", and logs written by MariaDB 10.11.
+ * Sources: MariaDB's "Replication Protocol", and logs written by MariaDB 10.11 and 11.8.
  */
 import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
-import { EVENT_CHECKSUM_BYTES, readQueryText } from "../../api/mysql/events";
-import { formatMariadbGtid, encodeMariadbSourceUuid, type MariadbGtid } from "../migration/mariadb";
+import { EVENT_CHECKSUM_BYTES, findQueryTextOffset, readQueryText } from "../../api/mysql/events";
+import { formatUuid, hasGtid, type GtidSet } from "../../api/mysql/gtid";
+import { translateMariadbCollationId } from "../../api/mysql/mariadbCollations";
+import {
+  findMariadbResumePosition,
+  formatMariadbGtid,
+  encodeMariadbSourceUuid,
+  type MariadbGtid,
+} from "../migration/mariadb";
 import { buildBinlogEvent, readEventHeaderFields, buildQueryEvent } from "./events";
+import { XA_PREPARE_EVENT } from "./excludedXa";
+import { translateMariadbStatement } from "./mariadbStatements";
+import type { UnsupportedEvent } from "./migrationFilter";
+
+export type TranslatedEvent = Buffer | UnsupportedEvent;
 
 const MARIADB_GTID_EVENT = 162;
 /** Row annotations, checkpoints, GTID lists and start-encryption events. */
@@ -26,11 +38,7 @@ const ROW_EVENT_TYPES: Readonly<Record<number, number>> = {
   24: BINLOG_EVENT.update,
   25: BINLOG_EVENT.delete,
 };
-const FLAG = { standalone: 1, inGroup: 2, ddl: 32, xa: 64 | 128 } as const;
-
-/** Account statements are dropped. MySQL cannot even parse some of them. */
-const ACCOUNT_STATEMENT =
-  /^\s*(\/\*.*?\*\/\s*)*((CREATE(\s+OR\s+REPLACE)?|ALTER|DROP|RENAME)\s+(USER|ROLE)|GRANT|REVOKE|SET\s+(PASSWORD|DEFAULT\s+ROLE)|FLUSH)\b/is;
+const FLAG = { standalone: 1, inGroup: 2, ddl: 32 } as const;
 
 /** The post-header length of each event type in MySQL 5.7. */
 const POST_HEADER_LENGTHS = [
@@ -42,11 +50,12 @@ export class MariadbBinlogTranslator {
   private readonly last: Map<number, number>;
   /** A transaction whose GTID has not been sent yet, because that depends on its first event. */
   private begun: { readonly gtid: MariadbGtid; readonly flags: number; readonly group: string } | undefined;
+  private readonly preparedXids = new Set<string>();
   /** The logical clock. Transactions that committed together may be applied in parallel. */
   private clock = { sequence: 0, parent: 0, group: "" };
 
-  constructor(position: readonly MariadbGtid[]) {
-    this.last = new Map(position.map(({ domain, number }) => [domain, number]));
+  constructor(private readonly known: GtidSet) {
+    this.last = new Map(findMariadbResumePosition(known).map(({ domain, number }) => [domain, number]));
   }
 
   /** The replacement never indicates that the server has just started. */
@@ -59,11 +68,20 @@ export class MariadbBinlogTranslator {
   }
 
   /** @throws Error for an event that has no MySQL equivalent. */
-  translate(original: Buffer): readonly Buffer[] {
+  translate(original: Buffer): readonly TranslatedEvent[] {
     const type = original.readUInt8(4);
     if (DROPPED_EVENTS.has(type)) return [];
     if (type === MARIADB_GTID_EVENT) return this.begin(original);
     if (type === BINLOG_EVENT.query) return this.onStatement(original);
+    if (type === XA_PREPARE_EVENT)
+      return [
+        ...this.open(original, { isAlone: false }),
+        {
+          header: original,
+          reason: "it prepares an XA transaction, which cannot be replicated from MariaDB",
+        },
+        buildQueryEvent(readEventHeaderFields(original), "COMMIT"),
+      ];
     const rows = ROW_EVENT_TYPES[type];
     if (rows === undefined && !COMPATIBLE_EVENTS.has(type))
       throw new Error(`MariaDB sent an unsupported event of type ${type}: log_bin_compress must stay OFF`);
@@ -72,6 +90,13 @@ export class MariadbBinlogTranslator {
       ...this.open(original, { isAlone: this.isAlone }),
       rows === undefined ? original : translateRowsEvent(original, rows),
     ];
+  }
+
+  /** Returns the substitute for an event that is too large to hold in memory. */
+  translateOversized(header: Buffer): readonly TranslatedEvent[] {
+    if (DROPPED_EVENTS.has(header.readUInt8(4))) return [];
+    const reason = "it has a row or statement larger than 32 MiB, which cannot be replicated from MariaDB";
+    return [...this.open(header, { isAlone: this.isAlone }), { header, reason }];
   }
 
   private get isAlone(): boolean {
@@ -86,8 +111,6 @@ export class MariadbBinlogTranslator {
       number: Number(body.readBigUInt64LE(0)),
     };
     const flags = body.readUInt8(12);
-    if ((flags & FLAG.xa) !== 0)
-      throw new Error(`${formatMariadbGtid(gtid)} is an XA transaction, which cannot be replicated`);
     // Resuming from the highest number works only if the numbers increase.
     if (gtid.number <= (this.last.get(gtid.domain) ?? 0))
       throw new Error(
@@ -98,21 +121,35 @@ export class MariadbBinlogTranslator {
     return [];
   }
 
-  private onStatement(original: Buffer): readonly Buffer[] {
+  private onStatement(original: Buffer): readonly TranslatedEvent[] {
     const { begun, isAlone } = this;
-    if (isAlone && ACCOUNT_STATEMENT.test(readQueryText(original)))
-      return [
-        ...this.open(original, { isAlone: false }),
-        buildQueryEvent(readEventHeaderFields(original), "COMMIT"),
-      ];
-    const isCreation =
-      begun && !isAlone && (begun.flags & FLAG.ddl) !== 0 && /^CREATE\b/.test(readQueryText(original));
-    if (isCreation)
-      return [
-        this.buildGtidEvent(original, begun.gtid, { part: 1, group: "" }),
-        translateQueryEvent(original),
-      ];
-    return [...this.open(original, { isAlone }), translateQueryEvent(original)];
+    const text = readQueryText(original);
+    const [, xaVerb, xid = ""] = /^XA (END|COMMIT|ROLLBACK) (\S+)/.exec(text) ?? [];
+    if (xaVerb !== undefined) return this.onXaStatement(original, xaVerb, xid);
+    const isCreation = begun && !isAlone && (begun.flags & FLAG.ddl) !== 0 && /^CREATE\b/.test(text);
+    if (!isCreation) return [...this.open(original, { isAlone }), translateQueryEvent(original)];
+    // The applier parses even a statement that it skips, so one that was replaced must not be sent again.
+    if (hasGtid(this.known, `${formatUuid(encodeMariadbSourceUuid(begun.gtid, 1))}:${begun.gtid.number}`))
+      return [];
+    return [this.buildGtidEvent(original, begun.gtid, { part: 1, group: "" }), translateQueryEvent(original)];
+  }
+
+  /**
+   * The applier gets past a prepared transaction on one connection only if it changed no migrated data. Any
+   * other commit may concern rows that the cluster lacks, such as those prepared before the initial copy.
+   */
+  private onXaStatement(original: Buffer, verb: string, xid: string): readonly TranslatedEvent[] {
+    if (verb === "END") {
+      this.preparedXids.add(xid);
+      return [];
+    }
+    const isHarmless = this.preparedXids.delete(xid) || verb === "ROLLBACK";
+    const reason = "it commits an XA transaction, which cannot be replicated from MariaDB";
+    return [
+      ...this.open(original, { isAlone: false }),
+      ...(isHarmless ? [] : [{ header: original, reason }]),
+      buildQueryEvent(readEventHeaderFields(original), "COMMIT"),
+    ];
   }
 
   /** Returns the events that start a MySQL transaction, unless they were already sent. */
@@ -164,20 +201,26 @@ function translateRowsEvent(original: Buffer, type: number): Buffer {
 }
 
 const STATUS_VARIABLES_OFFSET = EVENT_HEADER_BYTES + 13;
-const SETTING = { options: 0, mode: 1, explicitTimestamps: 16 } as const;
-/**
- * The sizes of the status variables that both servers know, which precede MariaDB's own. "counted" means
- * length-prefixed.
- */
-const STATUS_VARIABLE_SIZES: Readonly<Record<number, number | "counted">> = {
+const SETTING = {
+  options: 0,
+  mode: 1,
+  collations: 4,
+  databaseCollation: 8,
+  explicitTimestamps: 16,
+  utf8mb4Collation: 18,
+  defaultCollations: 131,
+} as const;
+/** The sizes of the status variables that are translated, which precede all others. A list starts with its length. */
+const STATUS_VARIABLE_SIZES: Readonly<Record<number, number | { readonly perItem: number }>> = {
   0: 4,
   1: 8,
   3: 4,
   4: 6,
-  5: "counted",
-  6: "counted",
+  5: { perItem: 1 },
+  6: { perItem: 1 },
   7: 2,
   8: 2,
+  131: { perItem: 4 },
 };
 /** The bits for foreign key checks and unique checks. */
 const OPTIONS = (1 << 26) | (1 << 27);
@@ -185,23 +228,43 @@ const EXPLICIT_TIMESTAMPS = 1 << 24;
 /** The SQL modes that MySQL still supports, except NO_ENGINE_SUBSTITUTION. */
 const MODES = 0xaffc00efn;
 
+const UTF8MB4_0900_AI_CI = 255;
+
+/** MariaDB 11 logs `character_set_collations` as pairs of IDs. MySQL has such a setting only for utf8mb4. */
+function translateDefaultCollations(setting: Buffer): readonly Buffer[] {
+  for (let at = 2; at < setting.length; at += 4)
+    if (translateMariadbCollationId(setting.readUInt16LE(at + 2)) === UTF8MB4_0900_AI_CI)
+      return [Buffer.of(SETTING.utf8mb4Collation, UTF8MB4_0900_AI_CI, 0)];
+  return [];
+}
+
+function translateStatusVariable(original: Buffer): readonly Buffer[] {
+  const [code, setting] = [original.readUInt8(0), Buffer.from(original)];
+  if (code === SETTING.defaultCollations) return translateDefaultCollations(setting);
+  if (code === SETTING.mode) setting.writeBigUInt64LE(setting.readBigUInt64LE(1) & MODES, 1);
+  if (code === SETTING.collations || code === SETTING.databaseCollation)
+    for (let at = 1; at < setting.length; at += 2)
+      setting.writeUInt16LE(translateMariadbCollationId(setting.readUInt16LE(at)), at);
+  if (code !== SETTING.options) return [setting];
+  const options = setting.readUInt32LE(1);
+  setting.writeUInt32LE(options & OPTIONS, 1);
+  return [setting, Buffer.of(SETTING.explicitTimestamps, Number((options & EXPLICIT_TIMESTAMPS) !== 0))];
+}
+
 function translateQueryEvent(original: Buffer): Buffer {
   const end = STATUS_VARIABLES_OFFSET + original.readUInt16LE(STATUS_VARIABLES_OFFSET - 2);
   const kept: Buffer[] = [];
   for (let at = STATUS_VARIABLES_OFFSET; at < end;) {
-    const [code, size] = [original.readUInt8(at), STATUS_VARIABLE_SIZES[original.readUInt8(at)]];
+    const size = STATUS_VARIABLE_SIZES[original.readUInt8(at)];
     if (size === undefined) break;
-    const setting = Buffer.from(
-      original.subarray(at, at + 1 + (size === "counted" ? 1 + original.readUInt8(at + 1) : size)),
-    );
-    at += setting.length;
-    if (code === SETTING.mode) setting.writeBigUInt64LE(setting.readBigUInt64LE(1) & MODES, 1);
-    kept.push(setting);
-    if (code !== SETTING.options) continue;
-    const options = setting.readUInt32LE(1);
-    setting.writeUInt32LE(options & OPTIONS, 1);
-    kept.push(Buffer.of(SETTING.explicitTimestamps, Number((options & EXPLICIT_TIMESTAMPS) !== 0)));
+    const length = 1 + (typeof size === "number" ? size : 1 + size.perItem * original.readUInt8(at + 1));
+    kept.push(...translateStatusVariable(original.subarray(at, at + length)));
+    at += length;
   }
+  const textOffset = findQueryTextOffset(original);
+  const text = translateMariadbStatement(
+    original.subarray(textOffset, -EVENT_CHECKSUM_BYTES).toString("latin1"),
+  );
   const [fixed, settings] = [
     Buffer.from(original.subarray(EVENT_HEADER_BYTES, STATUS_VARIABLES_OFFSET)),
     Buffer.concat(kept),
@@ -209,6 +272,6 @@ function translateQueryEvent(original: Buffer): Buffer {
   fixed.writeUInt16LE(settings.length, fixed.length - 2);
   return buildBinlogEvent(
     readEventHeaderFields(original),
-    Buffer.concat([fixed, settings, original.subarray(end, -EVENT_CHECKSUM_BYTES)]),
+    Buffer.concat([fixed, settings, original.subarray(end, textOffset), Buffer.from(text, "latin1")]),
   );
 }

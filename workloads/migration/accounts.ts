@@ -10,7 +10,12 @@ import { isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedN
 import { matchesLikePattern } from "../../api/mysql/like";
 import { ROOT_PRIVILEGES } from "../../api/mysql/initialData";
 import { hashMysqlPassword } from "../../api/mysql/passwordHash";
-import type { MigrationDestination, ExternalServerConfig } from "../../api/wire/externalServer";
+import {
+  ACCOUNT_FINGERPRINT_ATTRIBUTE,
+  type MigrationDestination,
+  type ExternalServerConfig,
+} from "../../api/wire/externalServer";
+import { computeAccountFingerprint } from "./accountFingerprint";
 import { isMigratedDatabase } from "./databaseFilter";
 import type { ExternalServerSession } from "./server";
 
@@ -196,7 +201,8 @@ function buildCreateUser(account: ExternalAccount): string {
   // trust.
   const tls = (row["tls"] ?? "") === "" ? "" : " REQUIRE SSL";
   const limit = ` WITH MAX_USER_CONNECTIONS ${Math.max(0, Number(row["max_user_connections"]) || 0)}`;
-  return `CREATE USER ${quoteAccount(name)} IDENTIFIED WITH ${PLUGIN} ${hash}${tls}${limit}${isLocked(account) ? " ACCOUNT LOCK" : ""}`;
+  const attribute = JSON.stringify({ [ACCOUNT_FINGERPRINT_ATTRIBUTE]: computeAccountFingerprint(account) });
+  return `CREATE USER ${quoteAccount(name)} IDENTIFIED WITH ${PLUGIN} ${hash}${tls}${limit}${isLocked(account) ? " ACCOUNT LOCK" : ""} ATTRIBUTE '${attribute}'`;
 }
 
 const isGrantable = ({ what = "", db }: TextRow): boolean =>

@@ -3,6 +3,8 @@ import { getErrorMessage } from "../../lib/errorMessage";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import type { ExternalLinkSource } from "../../api/wire/link";
 import type { ExternalServerConfig, ExternalServerState } from "../../api/wire/externalServer";
+import { computeAccountFingerprint } from "./accountFingerprint";
+import { readAccount } from "./accounts";
 import { runMigrationPreflight } from "./preflight";
 import { PROVIDER_DETECTION_VARIABLES, detectManagedProvider } from "./providers";
 import { formatEndpoint, ExternalServerSession, type CommittedGtidReader } from "./server";
@@ -38,11 +40,24 @@ export async function readExternalSourceState(
     const server = await ExternalServerSession.connectToAny(outside);
     return {
       ...state,
-      ...(await runMigrationPreflight(server, { outside, destination }).finally(() => server.close())),
+      ...(await runCutoverChecks(server, { outside, destination }).finally(() => server.close())),
     };
   } catch (error) {
     return { ...state, obstacles: [`${getErrorMessage(error)}.`] };
   }
+}
+
+async function runCutoverChecks(
+  server: ExternalServerSession,
+  source: ExternalLinkSource,
+): Promise<Pick<ExternalServerState, "obstacles" | "notes" | "accounts">> {
+  const { obstacles, notes } = await runMigrationPreflight(server, source);
+  // An obstacle may be the lack of the privilege to read accounts.
+  if (obstacles.length > 0) return { obstacles, notes };
+  const accounts = [];
+  for (const name of source.destination.users ?? [])
+    accounts.push({ name, fingerprint: computeAccountFingerprint(await readAccount(server, name)) });
+  return { obstacles, notes, accounts };
 }
 
 async function probeEndpoint(
@@ -72,13 +87,18 @@ async function readMysqlRole(server: ExternalServerSession): Promise<Role> {
   const isOwn = ({ name }: Readonly<Record<string, unknown>>): boolean =>
     name === "group_replication_applier" && member["MEMBER_ROLE"] === "PRIMARY";
   const closedTo = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
+  return {
+    closedTo,
+    isReplica: !channels.every(isOwn),
+    closedBy: await describeHowToClose(server, "super_read_only"),
+  };
+}
+
+async function describeHowToClose(server: ExternalServerSession, variable: string): Promise<string> {
   const provider = detectManagedProvider(
     await server.readVariables(["version", ...PROVIDER_DETECTION_VARIABLES]),
   );
-  const closedBy = provider
-    ? provider.describeHowToSet("read_only=1")
-    : "Run on the source: SET GLOBAL super_read_only=ON";
-  return { closedTo, isReplica: !channels.every(isOwn), closedBy };
+  return provider?.describeHowToSet("read_only=1") ?? `Run on the source: SET GLOBAL ${variable}=ON`;
 }
 
 async function readMariadbRole(server: ExternalServerSession): Promise<Role> {
@@ -87,7 +107,7 @@ async function readMariadbRole(server: ExternalServerSession): Promise<Role> {
   return {
     closedTo: Number(clients) === 1 ? "clients" : "nobody",
     isReplica: Number(channels) !== 0,
-    closedBy: "Run on the source: SET GLOBAL read_only=ON",
+    closedBy: await describeHowToClose(server, "read_only"),
   };
 }
 

@@ -168,10 +168,17 @@ const buildFollowedSite = (
 async function buildExternalLinkSource(context: ReconcileContext): Promise<SourceLookup> {
   const { replicaOf = {} } = context.cluster.spec;
   const source = await resolveExternalSource(context, replicaOf);
-  const { databases } = replicaOf;
+  const { databases, exclude: { tables: excludedTables } = {} } = replicaOf;
   return "waitsFor" in source
     ? source
-    : { source, followed: { clusterId: EXTERNAL_SERVER_ID, ...(databases && { databases }) } };
+    : {
+        source,
+        followed: {
+          clusterId: EXTERNAL_SERVER_ID,
+          ...(databases && { databases }),
+          ...(excludedTables && { excludedTables }),
+        },
+      };
 }
 
 async function readLinkAddress(

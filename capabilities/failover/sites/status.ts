@@ -187,11 +187,14 @@ export function buildReplicaClusterConditions(facts: ClusterStatusContext): read
 }
 
 function reportApplierError(
-  { hasApplierError, problem }: SiteReplicationStatus,
+  { hasApplierError, problem, failedGtid }: SiteReplicationStatus,
   source: string,
 ): readonly ConditionFinding[] {
   if (hasApplierError !== true) return [];
-  const remedy =
-    "The primary's log has the full error. Remove the cause (the transaction is retried at least once a minute), or create this cluster again from a new copy.";
+  const alternative =
+    failedGtid !== undefined && isExternalSourceName(source)
+      ? `skip or replace it: kubectl porpoise skip CLUSTER ${failedGtid} [--replace-with=SQL]`
+      : "create this cluster again from a new copy.";
+  const remedy = `The primary's log has the full error. Remove the cause (the transaction is retried at least once a minute), or ${alternative}`;
   return [stalledCondition("Broken", `Replication from ${source} has stopped: ${problem}. ${remedy}`)];
 }

@@ -17,6 +17,7 @@ export interface PositionalArgument {
     | "VERSION"
     | "BACKUP"
     | "OPERATION"
+    | "GTID"
     | "USER"
     | "ACTION";
   readonly optional?: true;

@@ -18,6 +18,7 @@ export const PLUGIN_ACTION_COMMAND_LINES: readonly (readonly string[])[] = [
   ["verify", "shop", "--database=orders"],
   ["fence", "shop-2", "--force"],
   ["unfence", "shop-0", "shop-2"],
+  ["skip", "shop", "3e11fa47-71ca-11e1-9e33-c80aa9429562:23", "--replace-with=DROP TABLE a.b, a.c"],
   ["stop", "shop"],
   ["start", "shop"],
   ["backup", "shop"],

@@ -49,6 +49,10 @@ const BLOCKS: Fields = {
   rotate: [{ what: "passwords" }, { what: "ca" }],
   fence: [{ instances: ["shop-1"] }, { instances: ["shop-2"] }],
   unfence: [{ instances: ["shop-1"] }, { instances: ["shop-2"] }],
+  skip: [
+    { gtid: "3e11fa47-71ca-11e1-9e33-c80aa9429562:1" },
+    { gtid: "3e11fa47-71ca-11e1-9e33-c80aa9429562:2" },
+  ],
   verify: [{ databases: ["shop"] }, { databases: ["web"] }],
 };
 
@@ -94,7 +98,7 @@ export const OPERATION_BLOCK_CASES: readonly AdmissionCase[] = [
     create: resourceFixture("MySQLOperation", { type: "stop", [block]: details }),
     says: `spec.${block}: is valid only with type ${block}; got stop. Remove it.`,
   })),
-  ...["failover", "rebuild", "upgrade", "reconfigure", "rotate", "fence", "unfence"].map((type) => ({
+  ...["failover", "rebuild", "upgrade", "reconfigure", "rotate", "fence", "unfence", "skip"].map((type) => ({
     create: resourceFixture("MySQLOperation", { type }),
     says: `spec.${type}: is required for type ${type}. Add the ${type} block.`,
   })),

@@ -58,7 +58,7 @@ const TYPED_JSON = [
 const EXACT_VALUE_QUERIES = [
   "SELECT id, c4 * 1e0 f FROM app.types ORDER BY id",
   "SELECT n, f * 1e0 f FROM app.keyless ORDER BY 1, 2",
-  "SELECT table_name t, column_name c, REPLACE(collation_name, 'utf8mb3', 'utf8') collation FROM information_schema.columns WHERE table_schema IN ('app', 'shop') ORDER BY BINARY table_name, ordinal_position",
+  "SELECT table_name t, column_name c, REPLACE(REPLACE(REPLACE(collation_name, 'mb3_uca1400_ai', 'mb3_unicode'), 'uca1400', '0900'), 'utf8mb3', 'utf8') collation FROM information_schema.columns WHERE table_schema IN ('app', 'shop') ORDER BY BINARY table_name, ordinal_position",
 ];
 
 async function readAllContents(connection: Connection): Promise<Record<string, unknown>> {
@@ -87,15 +87,16 @@ const NON_GTID_STATEMENTS = [
   ...["DROP TEMPORARY TABLE scratch", "COMMIT", "FLUSH BINARY LOGS", "FLUSH BINARY LOGS"],
 ];
 
-const ORIGINS = (process.env["FROM"] ?? "5.7,5.7-plain,8.0,8.0-plain,mariadb").split(",");
+const ORIGINS = (process.env["FROM"] ?? "5.7,5.7-plain,8.0,8.0-plain,mariadb,mariadb-11").split(",");
 
 describe.each(ORIGINS)("migration from %s", (origin) => {
   const series = origin.replace("-plain", "");
+  const isMariadb = series.startsWith("mariadb");
   const isPlain = origin !== series;
   const directory = mkdtempSync(join(tmpdir(), "move-in-"));
   const data = join(directory, "volume");
-  const setReadOnly = `SET GLOBAL ${series === "mariadb" ? "" : "super_"}read_only=ON`;
-  const isOld = series === "5.7" || series === "mariadb";
+  const setReadOnly = `SET GLOBAL ${isMariadb ? "" : "super_"}read_only=ON`;
+  const isOld = series === "5.7" || isMariadb;
   let external: ExternalTestServer;
   let source: ExternalLinkSource;
   let cluster: LoopbackCluster | undefined;
@@ -179,7 +180,7 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
       },
     };
     await external.run([
-      ...(isPlain || series === "mariadb" ? [] : ENABLE_GTIDS),
+      ...(isPlain || isMariadb ? [] : ENABLE_GTIDS),
       ...SHOP_FIXTURE_STATEMENTS,
       ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...CREATE_ALL_TYPE_TABLES],
       ...(isOld ? [] : TYPED_JSON),
@@ -216,7 +217,7 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
   test("reports all blockers together, with statements that fix them", async () => {
     const error = (await copy()) ?? "";
     expect(error).toMatch(/The migration account is missing privileges.+Only InnoDB/);
-    expect(error.includes("binlog_format is MIXED")).toBe(series === "mariadb");
+    expect(error.includes("binlog_format is MIXED")).toBe(isMariadb);
     expect(listLeftoverFiles(data)).toEqual([]);
     const statements = error.match(/(SET GLOBAL|GRANT|ALTER TABLE) [^;]+(?=;)/g) ?? [];
     await external.run(statements);
@@ -303,6 +304,22 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
     ]);
   });
 
+  test("the cutover check reports accounts that have changed on the source since the copy", async () => {
+    const checkAfter = async (statements: string[]) => {
+      await external.run(statements);
+      const { outside } = await sendSiteRequest({ do: "ask", check: true });
+      expect(outside?.accounts).toBeUndefined();
+      return outside?.notes?.filter((note) => note.includes("api@%"));
+    };
+    expect(await checkAfter([])).toEqual([]);
+    expect(
+      await checkAfter(["ALTER USER api IDENTIFIED BY 'Api-new-2'", "REVOKE SELECT ON app.* FROM api"]),
+    ).toEqual([expect.stringContaining("The password and privileges of account api@% changed")]);
+    expect(await checkAfter(["DROP USER api"])).toEqual([
+      expect.stringContaining("was dropped on the source"),
+    ]);
+  });
+
   async function verifyData(id: string): Promise<DataVerificationReport> {
     const wanted = { id, outside: true, databases: DATABASES };
     for (; ; await sleep(300)) {
@@ -374,7 +391,9 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
       const gateway = await startBinlogGateway(cluster);
       onTestFinished(() => gateway.close());
       if (isPlain) await external.run(ENABLE_GTIDS);
-      await external.run(script.replace("shop-binlog.example.com", gateway.host).split(";\n").filter(Boolean));
+      await external.run(
+        script.replace("shop-binlog.example.com", gateway.host).split(";\n").filter(Boolean),
+      );
       await primary.sql("INSERT INTO app.ids VALUES ('after')");
       const old = await external.connect();
       const hasIt = async (): Promise<boolean> => {

@@ -1,0 +1,42 @@
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../actions/operations";
+import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import { resolveClusterArgument } from "../framework/clusters";
+import { defineCommand } from "../framework/command";
+
+export const skipTransactionCommand = defineCommand({
+  name: "skip",
+  help: "Skip or replace the transaction that has stopped a migration",
+  words: [{ name: "CLUSTER" }, { name: "GTID" }],
+  switches: {
+    "replace-with": {
+      type: "string",
+      value: "SQL",
+      multiple: true,
+      help: "Run this statement instead of the transaction.",
+    },
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
+  },
+  description: ["The cluster's Stalled condition shows the GTID and the error."],
+  examples: `
+# Skip a transaction
+kubectl porpoise skip shop 3e11fa47-71ca-11e1-9e33-c80aa9429562:23
+# Run another statement in its place
+kubectl porpoise skip shop 3e11fa47-71ca-11e1-9e33-c80aa9429562:23 --replace-with='DROP TABLE a.b'`,
+  async run(call) {
+    const [name, gtid = ""] = call.words;
+    const cluster = await resolveClusterArgument(call, name);
+    const { "replace-with": replaceWith } = call.switches;
+    const skip = { gtid, ...(replaceWith.length > 0 && { replaceWith }) };
+    const details = { type: "skip", skip, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
+  },
+});

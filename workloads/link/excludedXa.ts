@@ -1,0 +1,53 @@
+/**
+ * MySQL rejects an XA transaction that its replication filter has emptied (ER_XA_REPLICATION_FILTERS). The
+ * start of an XA transaction is therefore held back until it changes migrated data. If it never does, both of
+ * its phases become empty transactions. The state lasts for one connection. Pure.
+ */
+import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
+import { buildQueryEvent, readEventHeaderFields } from "./events";
+
+export const XA_PREPARE_EVENT = 38;
+const PARTIAL_UPDATE_EVENT = 39;
+const ROW_EVENT_TYPES: ReadonlySet<number> = new Set([
+  BINLOG_EVENT.insert,
+  BINLOG_EVENT.update,
+  BINLOG_EVENT.delete,
+  PARTIAL_UPDATE_EVENT,
+]);
+
+export class ExcludedXaFilter {
+  private held: { readonly xid: string; events: Buffer[] } | undefined;
+  private readonly emptiedXids = new Set<string>();
+
+  get isHolding(): boolean {
+    return this.held !== undefined;
+  }
+
+  start(xid: string): void {
+    this.held = { xid, events: [] };
+  }
+
+  /** Returns true if the transaction was emptied, so that the replica has nothing to commit or roll back. */
+  finish(xid: string): boolean {
+    return this.emptiedXids.delete(xid);
+  }
+
+  /** Returns the events to send now. `hasChanges` tells whether the transaction has changed migrated data. */
+  pass(event: Buffer, hasChanges: boolean): readonly Buffer[] {
+    const { held } = this;
+    if (!held) return [event];
+    const type = event.readUInt8(4);
+    if (!hasChanges && type !== XA_PREPARE_EVENT) {
+      // All table maps of a statement precede its rows, so these rows and their maps are not needed.
+      if (ROW_EVENT_TYPES.has(type))
+        held.events = held.events.filter((one) => one.readUInt8(4) === BINLOG_EVENT.query);
+      else held.events.push(event);
+      return [];
+    }
+    this.held = undefined;
+    if (hasChanges) return [...held.events, event];
+    const isOnePhase = event.readUInt8(EVENT_HEADER_BYTES) !== 0;
+    if (!isOnePhase) this.emptiedXids.add(held.xid);
+    return ["BEGIN", "COMMIT"].map((sql) => buildQueryEvent(readEventHeaderFields(event), sql));
+  }
+}
