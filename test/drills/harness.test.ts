@@ -9,7 +9,7 @@ import { shortenRules } from "./shortenRules";
 test("shortens delays and ranges within their bounds, and keeps thresholds", () => {
   const rule = { alert: "A", expr: "f(a[1m], b[5m], c[1d]) > 300", for: "5m", labels: {}, annotations: {} };
   expect(shortenRules([{ name: "group", rules: [rule] }])[0]?.rules).toMatchObject([
-    { expr: "f(a[10000ms], b[15000ms], c[90000ms]) > 300", for: "15000ms" },
+    { expr: "f(a[10000ms], b[15000ms], c[60000ms]) > 300", for: "15000ms" },
   ]);
 });
 

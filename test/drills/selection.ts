@@ -15,7 +15,7 @@ export const needsNewCluster = ({ spec, prepare }: Drill): boolean =>
 const rank = ({ drill, instances }: DrillRun): number =>
   needsNewCluster(drill) ? 0 : 2 * instances + (drill.isClusterReusable ? 0 : 1);
 
-/** `only` lists names or IDs, and selects everything if it is empty. @throws Error if one is unknown. */
+/** `only` lists names or IDs in order. If empty, it selects everything. @throws Error if one is unknown. */
 export function selectDrillRuns(drills: readonly Drill[], only: readonly string[]): readonly DrillRun[] {
   const all = drills.flatMap((drill) =>
     drill.instances.map((instances) => ({ id: `${drill.name}-${instances}`, drill, instances })),
@@ -24,7 +24,6 @@ export function selectDrillRuns(drills: readonly Drill[], only: readonly string[
   const unknown = only.find((word) => !all.some((run) => matches(run, word)));
   if (unknown !== undefined)
     throw new Error(`ONLY must name some of ${all.map(({ id }) => id).join(", ")}; got ${unknown}`);
-  return all
-    .filter((run) => only.length === 0 || only.some((word) => matches(run, word)))
-    .sort((a, b) => rank(a) - rank(b));
+  if (only.length === 0) return all.sort((a, b) => rank(a) - rank(b));
+  return [...new Set(only.flatMap((word) => all.filter((run) => matches(run, word))))];
 }

@@ -14,7 +14,7 @@ export const UNDRILLED_ALERTS: Readonly<Record<string, string>> = {
   PorpoiseConnectionsNearlyUsedUp: NEEDS_NO_KUBERNETES,
   PorpoiseManyFailovers: NEEDS_NO_KUBERNETES,
   PorpoiseCertificateEnds: `A running controller renews the certificate first. ${IN_MEMBER_ALERTS}`,
-  PorpoiseVolumeFullSoon: `The full-disk drill inhibits it as a consequence. ${IN_MEMBER_ALERTS}`,
+  PorpoiseVolumeFullSoon: `It extrapolates hours of steady growth. ${IN_MEMBER_ALERTS}`,
   PorpoiseWritesMissTheirGoal: `The outage drills inhibit it as a consequence. ${IN_MEMBER_ALERTS}`,
   PorpoiseReplicaClusterBehind: `Its threshold of five minutes of lag is not shortened. ${SYNTHETIC}`,
   PorpoiseExternalAcknowledger: `The agent reports the client for an hour, so the alert cannot clear. ${SYNTHETIC}`,
