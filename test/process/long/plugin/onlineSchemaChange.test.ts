@@ -23,7 +23,8 @@ import { createWriterTable } from "../../writers";
 
 const TOOLKIT = new DebianPackageSet("percona-toolkit", ["percona-toolkit"]);
 const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/schema-changes.md"), "utf8");
-const ROWS = 4_900;
+/** The tool copies a table of up to 4,000 estimated rows in one statement. */
+const ROWS = 10_000;
 const LIMIT_MS = 60_000;
 
 const findCodeBlock = (text: string): string =>
@@ -45,6 +46,7 @@ beforeAll(async () => {
   await accounts.waitUntilReady("MySQLUser", metadata.name);
   await primary.sql("CREATE TABLE app.orders (id SERIAL PRIMARY KEY, total INT NOT NULL)");
   await primary.sql(`INSERT INTO app.orders (total) VALUES ${Array(ROWS).fill("(1)").join()}`);
+  await primary.sql("ANALYZE TABLE app.orders");
 }, 600_000);
 afterAll(async () => {
   if (recipe?.pid !== undefined && recipe.exitCode === null) process.kill(-recipe.pid, "SIGKILL");
