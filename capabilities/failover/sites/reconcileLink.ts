@@ -1,5 +1,5 @@
 /** Maintains the replication link while this cluster replicates from a source or is about to. */
-import type { V1Service } from "@kubernetes/client-node";
+import type { V1Deployment, V1Service } from "@kubernetes/client-node";
 import { resourceNames } from "../../../api/kinds/names";
 import {
   parseRemoteSourceName,
@@ -69,9 +69,34 @@ export async function reconcileReplicationLink(
   const followed = { ...begins, ...found.followed, ...(await readLinkAddress(context)) };
   const { executed } = found;
   return {
-    site: { name, followed, ...(executed !== undefined && { executed }) },
+    site: {
+      name,
+      followed,
+      isLinkStarting: await isLinkStarting(context),
+      ...(executed !== undefined && { executed }),
+    },
     ...appendNameConflicts(context, foreign),
   };
+}
+
+/** Includes scheduling the pod and pulling its image. */
+const LINK_START_TIMEOUT_MS = 300_000;
+/** The Service has to reach the pod, and the primary keeps its last error until a transaction arrives. */
+const LINK_CONNECT_TIMEOUT_MS = 20_000;
+
+async function isLinkStarting(context: ReconcileContext): Promise<boolean> {
+  const link = await readOwnedObject<TypedKubeObject<V1Deployment>>(
+    context,
+    buildLinkRefs(context.name).deployment,
+  );
+  const getAgeMs = (time: string | Date = ""): number => context.now.getTime() - new Date(time).getTime();
+  const available = link?.status?.conditions?.find(
+    ({ type, status }) => type === "Available" && status === "True",
+  );
+  return (
+    getAgeMs(link?.metadata.creationTimestamp) < LINK_START_TIMEOUT_MS &&
+    (!available || getAgeMs(available.lastTransitionTime) < LINK_CONNECT_TIMEOUT_MS)
+  );
 }
 
 function formatSourceName(

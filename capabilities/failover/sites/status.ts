@@ -30,7 +30,9 @@ export function buildReplicaClusterStatus(facts: ClusterStatusContext): Partial<
   const missing = countMissingTransactions(facts);
   const source = getSourceName(facts);
   const { differs } = facts.observed.secrets ?? {};
-  const message = buildMessage(facts, missing);
+  const message = hasJustTakenOver(facts)
+    ? "This cluster was promoted by force and accepts writes."
+    : buildMessage(facts, missing);
   return {
     replicaOf: {
       state: determineState(facts, missing),
@@ -82,7 +84,23 @@ function determineState(facts: ClusterStatusContext, missing: number): ReplicaOf
   if (own.phase === "returns") return own.problem === undefined ? "Returning" : "Stalled";
   if (own.phase === "writes") return "Writing";
   if (own.phase !== "follows") return "HandingOver";
-  return determineReplicaState(facts, own, missing);
+  return describeLinkStart(facts) === undefined ? determineReplicaState(facts, own, missing) : "Waiting";
+}
+
+/** A switchover can finish before the former writer's link has started, so connection errors are expected. */
+function describeLinkStart({ members, observed }: ClusterStatusContext): string | undefined {
+  const { phase, problem, hasApplierError } = members.leader?.site ?? {};
+  if (observed.site?.isLinkStarting !== true || phase !== "follows") return undefined;
+  return problem === undefined || hasApplierError === true
+    ? undefined
+    : `Waiting for the replication link to start. Last attempt: ${problem}.`;
+}
+
+/** The reconcile that completes a forced promotion still sees the spec that names the lost source. */
+function hasJustTakenOver({ cluster, members }: ClusterStatusContext): boolean {
+  const { phase, epoch, taken } = members.leader?.site ?? {};
+  const { state = "Writing" } = cluster.status?.replicaOf ?? {};
+  return phase === "writes" && taken?.epoch === epoch && state !== "Writing";
 }
 
 function determineReplicaState(
@@ -109,7 +127,7 @@ function countMissingTransactions({ cluster, members, observed: { site } }: Clus
 function buildMessage(facts: ClusterStatusContext, missing: number): string | undefined {
   const { cluster, members, observed } = facts;
   const { phase, problem } = members.leader?.site ?? {};
-  const reported = describeBlocker(observed) ?? problem;
+  const reported = describeBlocker(observed) ?? describeLinkStart(facts) ?? problem;
   if (reported !== undefined) return reported;
   if (phase === "returns")
     return `Discarding the transactions that ${getSourceName(facts)} does not have, in order to rejoin as its replica.`;
@@ -166,11 +184,7 @@ export function buildReplicaClusterConditions(facts: ClusterStatusContext): read
     return [falseCondition("Replicating", "Broken", siteFault)];
   if (own?.phase !== "follows" && own?.phase !== "returns") return [];
   const source = getSourceName(facts) ?? "the other cluster";
-  if (own.problem !== undefined)
-    return [
-      falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${own.problem}.`),
-      ...reportApplierError(own, source),
-    ];
+  if (own.problem !== undefined) return reportProblem(facts, own, source);
   const { lagMs = 0 } = own;
   return lagMs >
     getMaxReplicaLagMs(facts.cluster) +
@@ -184,6 +198,19 @@ export function buildReplicaClusterConditions(facts: ClusterStatusContext): read
         ),
       ]
     : [];
+}
+
+function reportProblem(
+  facts: ClusterStatusContext,
+  own: SiteReplicationStatus,
+  source: string,
+): readonly ConditionFinding[] {
+  const linkStart = describeLinkStart(facts);
+  if (linkStart !== undefined) return [falseCondition("Replicating", "Restarting", linkStart)];
+  return [
+    falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${own.problem}.`),
+    ...reportApplierError(own, source),
+  ];
 }
 
 function reportApplierError(

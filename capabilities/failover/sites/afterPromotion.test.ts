@@ -1,0 +1,74 @@
+/** Tests `status.replicaOf` of both sites in the moments after a promotion. */
+import { beforeEach, expect, test } from "vitest";
+import type { SiteReplicationStatus } from "../../../api/wire/site";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import {
+  addRemoteCluster,
+  buildRemoteClusterRef,
+  EAST_CLUSTER_ID,
+} from "../../../test/kit/controller/remoteSites";
+
+const UNCONNECTED = { phase: "follows", epoch: 1, writer: EAST_CLUSTER_ID, problem: "Can't connect" };
+
+let w: ClusterTestHarness;
+
+async function runAs(site: SiteReplicationStatus) {
+  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
+  await w.run();
+  return w.cluster().status?.replicaOf;
+}
+
+function reportLink(ageSeconds: number, availableSeconds?: number): void {
+  const ago = (seconds: number) => new Date(w.nowMs - 1_000 * seconds).toISOString();
+  const link = w.kube.find<KubeObject>("Deployment retail/shop-link")!;
+  const conditions =
+    availableSeconds === undefined
+      ? []
+      : [{ type: "Available", status: "True", lastTransitionTime: ago(availableSeconds) }];
+  w.kube.put({
+    ...link,
+    metadata: { ...link.metadata, creationTimestamp: ago(ageSeconds) },
+    status: { conditions },
+  } as KubeObject);
+}
+
+beforeEach(async () => {
+  w = new ClusterTestHarness();
+  await w.createReadyCluster({ trustedNamespaces: ["east"] });
+  addRemoteCluster(w);
+  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  await w.run();
+});
+
+test.each([
+  { link: "is starting", age: 60, state: "Waiting", reason: "Restarting" },
+  { link: "has just become available", age: 60, available: 2, state: "Waiting", reason: "Restarting" },
+  { link: "has been available for a while", age: 90, available: 60, state: "Stalled", reason: "Broken" },
+  { link: "never starts", age: 400, state: "Stalled", reason: "Broken" },
+])(
+  "a former writer that cannot connect to a link that $link is $state",
+  async ({ age, available, state, reason }) => {
+    reportLink(age, available);
+    expect(await runAs(UNCONNECTED)).toMatchObject({
+      state,
+      message: expect.stringContaining("Can't connect"),
+    });
+    expect(w.condition("Replicating")).toMatchObject({ status: "False", reason });
+  },
+);
+
+test("a starting link does not hide a transaction that cannot be applied", async () => {
+  reportLink(5);
+  expect(await runAs({ ...UNCONNECTED, hasApplierError: true })).toMatchObject({ state: "Stalled" });
+});
+
+test("a cluster that was promoted by force does not wait for its deleted source", async () => {
+  await w.kube.delete(buildRemoteClusterRef("east"));
+  await runAs(UNCONNECTED);
+  const status = await runAs({ phase: "writes", epoch: 2, taken: { epoch: 2, former: EAST_CLUSTER_ID } });
+  expect(status).toMatchObject({
+    state: "Writing",
+    message: "This cluster was promoted by force and accepts writes.",
+  });
+});
