@@ -113,6 +113,10 @@ export const ANNOTATION = {
    * (capabilities/core/cluster/podResize.ts).
    */
   resize: "porpoise.dev/resize",
+  /** On a StatefulSet that keeps its pod template until the new one has passed the preflight checks. */
+  templateHeld: "porpoise.dev/template-held",
+  /** On the proxy Deployment: the cluster ID that its pods have followed an in-place restore to. */
+  restoredClusterId: "porpoise.dev/restored-cluster-id",
   /** On a StatefulSet whose ephemeral storage was changed by release 0.4.0 or later. */
   ephemeralStorageChanged: "porpoise.dev/ephemeral-storage-changed",
   /** On a MySQLCluster with scheduled hours: whether the last scheduled action was a start or a stop. */

@@ -5,7 +5,11 @@ import type { ObservedInstance } from "../core/cluster/instance";
 import { getIntentEpoch, hasOutdatedIntent } from "../core/cluster/intent";
 import { listOptionsNeedingRestart } from "../core/cluster/startupOptions";
 import { describeReadinessWait, type OperationSituation } from "./decision";
-import { findPreflightFailure } from "./preflightFailure";
+
+export interface OptionTrialFacts {
+  /** Why mysqld rejected the static options in the trial pod. */
+  readonly optionRejection?: string;
+}
 
 export type ReconfigureBlocker = { readonly at: "online" | "restart" } & (
   | { readonly waitsFor: string }
@@ -15,7 +19,7 @@ export type ReconfigureBlocker = { readonly at: "online" | "restart" } & (
 
 /** `names` are spelled as in the spec. Returns undefined once all of these options are in effect. */
 export function findReconfigureBlocker(
-  situation: OperationSituation,
+  situation: OperationSituation & OptionTrialFacts,
   names: readonly string[],
 ): ReconfigureBlocker | undefined {
   const options = names.map(canonicaliseOptionName);
@@ -72,7 +76,7 @@ function findPendingOnlineChange(
 }
 
 function findPendingRestart(
-  situation: OperationSituation,
+  situation: OperationSituation & OptionTrialFacts,
   dataInstances: readonly ObservedInstance[],
   options: ReadonlySet<string>,
 ): ReconfigureBlocker | undefined {
@@ -83,7 +87,7 @@ function findPendingRestart(
   );
   const waiting = situation.cluster.status?.rollout?.waitingFor;
   const [first] = due;
-  const refused = first && findPreflightFailure(situation);
+  const refused = first && situation.optionRejection;
   if (refused !== undefined) return { at: "restart", refused };
   if (first) return { at: "restart", waitsFor: waiting ?? `the restart of ${first.name}` };
   if (![...options].some((option) => !isDynamicOption(option))) return undefined;

@@ -1,4 +1,6 @@
 /** Lets an operation that changed the spec notice that the rolling restart refuses to apply the change. */
+import type { ReconcileContext } from "../core/run/context";
+import { checkReplacement } from "../core/run/preflight/check";
 import { findClusterCondition } from "../core/run/status/facts";
 import type { OperationSituation } from "./decision";
 
@@ -10,4 +12,15 @@ export function findPreflightFailure({ cluster, now }: OperationSituation, minAg
     return undefined;
   if (now.getTime() - Date.parse(stalled.lastTransitionTime) < minAgeMs) return undefined;
   return stalled.message?.replace(/\.$/, "");
+}
+
+/** Returns the failure only if mysqld rejected the options in the trial pod, which a single instance runs. */
+export async function readOptionRejection(
+  context: ReconcileContext,
+  situation: OperationSituation,
+): Promise<string | undefined> {
+  if (context.cluster.spec.instances > 1 || findPreflightFailure(situation) === undefined) return undefined;
+  const instance = context.members.all.find(({ kind }) => kind === "voter");
+  const hold = instance && (await checkReplacement(context, instance));
+  return hold?.field === "config" ? hold.problem : undefined;
 }

@@ -20,7 +20,8 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import { findReconfigureBlocker, type ReconfigureBlocker } from "./optionProgress";
+import { findReconfigureBlocker, type OptionTrialFacts, type ReconfigureBlocker } from "./optionProgress";
+import { readOptionRejection } from "./preflightFailure";
 import type { OperationOutcome, OperationStepState } from "./status";
 
 const WRITE_STEP = "set spec.config";
@@ -39,7 +40,7 @@ interface WriteConfig {
   readonly end?: OperationOutcome;
 }
 
-interface Facts {
+interface Facts extends OptionTrialFacts {
   /** The GitOps tool, if any, that manages an option which was overwritten during the operation. */
   readonly manager?: string;
 }
@@ -55,7 +56,7 @@ const buildSteps = (write: Phase, online: Phase, restart: Phase): readonly Opera
 export const reconfigureProcedure: OperationProcedure<Facts, WriteConfig> = {
   async read(context, situation) {
     const option = isWritten(situation) ? listDifferingOptions(situation)[0] : undefined;
-    if (option === undefined) return {};
+    if (option === undefined) return { optionRejection: await readOptionRejection(context, situation) };
     // The controller's cache omits managedFields, so the cluster is read from the API server.
     const stored = await context.kube.get(toObjectRef(context.cluster));
     const manager = stored && mapFieldsToGitOpsTools(stored).get(`spec.config.${option}`);

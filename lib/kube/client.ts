@@ -21,6 +21,7 @@ import {
   type KubeListQuery,
   type KubeWatchSource,
   type KubeWatchListener,
+  type KubeDeleteOptions,
 } from "./port";
 import { streamWatchEvents, streamTextLines, type TextLineListener } from "./stream";
 import { getErrorMessage } from "../errorMessage";
@@ -217,22 +218,31 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     return (await this.send({ ...call, what: `patch status of ${describeObjectRef(ref)}` })) as KubeObject;
   }
 
-  async delete(ref: KubeObjectRef, uid?: string, graceSeconds?: number): Promise<void> {
+  async delete(
+    ref: KubeObjectRef,
+    uid?: string,
+    { graceSeconds, resourceVersion }: KubeDeleteOptions = {},
+  ): Promise<void> {
     const grace = graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds };
-    return this.remove(ref, uid, { propagationPolicy: "Background", ...grace });
+    return this.remove(ref, { uid, resourceVersion }, { propagationPolicy: "Background", ...grace });
   }
 
   /** Checks that the deletion would be authorised and admitted, without deleting anything. */
   async dryRunDelete(ref: KubeObjectRef): Promise<void> {
-    return this.remove(ref, undefined, { dryRun: ["All"] });
+    return this.remove(ref, {}, { dryRun: ["All"] });
   }
 
   async release(ref: KubeObjectRef, uid?: string): Promise<void> {
-    return this.remove(ref, uid, { propagationPolicy: "Orphan" });
+    return this.remove(ref, { uid }, { propagationPolicy: "Orphan" });
   }
 
-  private async remove(ref: KubeObjectRef, uid: string | undefined, deleteOptions: object): Promise<void> {
-    const preconditions = uid === undefined ? {} : { preconditions: { uid } };
+  private async remove(
+    ref: KubeObjectRef,
+    { uid, resourceVersion }: { readonly uid?: string; readonly resourceVersion?: string },
+    deleteOptions: object,
+  ): Promise<void> {
+    const preconditions =
+      (uid ?? resourceVersion) === undefined ? {} : { preconditions: { uid, resourceVersion } };
     const options = { ...deleteOptions, ...preconditions };
     const body = { apiVersion: "v1", kind: "DeleteOptions", ...options };
     const call: ApiRequest = {
@@ -242,8 +252,8 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
       what: `delete ${describeObjectRef(ref)}`,
     };
     const gone = ignoreStatus(404, this.send(call));
-    // 409 means that the UID precondition failed, so the intended object is already gone.
-    await (uid === undefined ? gone : ignoreStatus(409, gone));
+    // If the UID is the only precondition, 409 means that the intended object is already gone.
+    await (uid === undefined || resourceVersion !== undefined ? gone : ignoreStatus(409, gone));
   }
 
   page(query: KubeListQuery, part: Parameters<ListPageReader>[0]): Promise<KubeListPage> {

@@ -43,6 +43,6 @@ export function withKubeRequestMetrics(
     resize: (pod, container) => count("resize", pod, kube.resize(pod, container)),
     patchStatus: (ref, status, resourceVersion) =>
       count("patch-status", ref, kube.patchStatus(ref, status, resourceVersion)),
-    delete: (ref, uid, grace) => count("delete", ref, kube.delete(ref, uid, grace)),
+    delete: (ref, uid, options) => count("delete", ref, kube.delete(ref, uid, options)),
   });
 }

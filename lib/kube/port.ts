@@ -89,13 +89,17 @@ export interface KubeClient {
    * `resourceVersion`, a conflict is a KubeError with status 409.
    */
   patchStatus(ref: KubeObjectRef, status: object, resourceVersion?: string): Promise<KubeObject>;
-  /**
-   * Succeeds if the object is already gone or, when `uid` is given, has been replaced. `graceSeconds`
-   * overrides a pod's grace period, and can shorten it for a pod that is already terminating.
-   */
-  delete(ref: KubeObjectRef, uid?: string, graceSeconds?: number): Promise<void>;
+  /** Succeeds if the object is already gone or, when only `uid` is required to match, has been replaced. */
+  delete(ref: KubeObjectRef, uid?: string, options?: KubeDeleteOptions): Promise<void>;
   /** Like `delete`, but orphans the object's dependents, which keep running. */
   release(ref: KubeObjectRef, uid?: string): Promise<void>;
+}
+
+export interface KubeDeleteOptions {
+  /** Overrides a pod's grace period, and can shorten it for a pod that is already terminating. */
+  readonly graceSeconds?: number;
+  /** If the object has another version, it is kept and the request fails with status 409. */
+  readonly resourceVersion?: string;
 }
 
 /** The API server rejected a request, or did not respond (`status` 0). `what` describes the request. */

@@ -33,7 +33,7 @@ export function withKubeSecretRedaction(kube: KubeClient, redactor: SecretRedact
     resize: (pod, container) => redactErrors(kube.resize(pod, container)),
     patchStatus: (ref, status, resourceVersion) =>
       redactErrors(kube.patchStatus(ref, status, resourceVersion)),
-    delete: (ref, uid, grace) => redactErrors(kube.delete(ref, uid, grace)),
+    delete: (ref, uid, options) => redactErrors(kube.delete(ref, uid, options)),
   });
 }
 

@@ -9,6 +9,7 @@ import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ObservedInstance } from "../../capabilities/core/cluster/instance";
 import type { ReconcileContext } from "../../capabilities/core/run/context";
+import { dryRunWorkload } from "../../capabilities/core/run/preflight/admission";
 import { checkReplacement } from "../../capabilities/core/run/preflight/check";
 import { HttpKubeClient } from "../../lib/kube/client";
 import { findPersistentApiRejection } from "../../lib/kube/errors";
@@ -204,4 +205,28 @@ test("an unquoted number in a sidecar's environment is a persistent rejection", 
     (cause: unknown) => cause,
   );
   expect(findPersistentApiRejection([error])?.message).toContain("expected string");
+});
+
+test("the dry run of a StatefulSet that exists returns the template as it would be stored", async () => {
+  const namespace = await startInstance();
+  const set = await applyCluster(namespace, {});
+  const metadata = { name: "shop-0", namespace, labels: set.metadata.labels };
+  const stored = await admin.get<StatefulSet>({
+    apiVersion: "apps/v1",
+    kind: "StatefulSet",
+    namespace,
+    name: "shop-0",
+  });
+  const admitted = await dryRunWorkload({ kube: controller }, { ...set, metadata });
+  expect(admitted.spec?.template).toEqual(stored?.spec?.template);
+});
+
+test("a deletion with an outdated resourceVersion fails and keeps the object", async () => {
+  const ref = { apiVersion: "v1", kind: "ConfigMap", namespace: ACCOUNT.namespace, name: "changing" };
+  const { uid, resourceVersion } = (await create(ref.kind, { name: ref.name, namespace: ref.namespace }))
+    .metadata;
+  const changed = await admin.patch(ref, { data: { key: "value" } });
+  await expect(admin.delete(ref, uid, { resourceVersion })).rejects.toMatchObject({ status: 409 });
+  await admin.delete(ref, uid, { resourceVersion: changed.metadata.resourceVersion });
+  expect(await admin.get(ref)).toBeUndefined();
 });

@@ -1,5 +1,6 @@
 /** Validates user-supplied volumes and their mounts. */
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { POD_PATHS } from "../../api/wire/paths";
 import {
   validateDnsLabel,
   RESERVED_IN_JOB_PODS,
@@ -49,7 +50,12 @@ const SYSTEM_DIRECTORIES: readonly string[] = [
   ...["/dev", "/proc", "/sys"],
 ];
 
-/** A mount over a reserved directory would hide files from the agent or mysqld. */
+const UNUSED_DATA_DIRECTORY = `MySQL stores no data in /var/lib/mysql. It uses ${POD_PATHS.data}, which spec.storage configures.`;
+
+/**
+ * A mount over a reserved directory would hide files from the agent or mysqld. One over the image's usual data
+ * directory is harmless, but is probably meant to hold the data.
+ */
 export function rejectReservedMountPaths(
   mounts: readonly UserVolumeMount[],
   at: FieldPath,
@@ -57,6 +63,7 @@ export function rejectReservedMountPaths(
 ): ValidationProblem[] {
   return mounts.flatMap(({ mountPath = "" }, i) => {
     const path = normalizeDirectory(mountPath);
+    if (path === "/var/lib/mysql/") return [createAdvice([...at, i, "mountPath"], UNUSED_DATA_DIRECTORY)];
     const isReserved =
       SYSTEM_DIRECTORIES.includes(path.slice(0, -1)) ||
       folders.some((ours) => path.startsWith(`${ours}/`) || `${ours}/`.startsWith(path));

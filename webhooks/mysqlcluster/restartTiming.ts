@@ -15,7 +15,23 @@ export function describeRestartTiming(
 ): ValidationProblem[] {
   const restart = findPlanStep(steps, "restart");
   const policy = restart?.byHand === false ? describeUpdatePolicy(restart, spec) : [];
-  return [...(now ? describeWindowWait(steps, spec, now) : []), ...policy];
+  return [
+    ...(now ? describeWindowWait(steps, spec, now) : []),
+    ...policy,
+    ...describeManualReadOnlyChange(steps, spec),
+  ];
+}
+
+const changesReadOnly = (step: ChangePlanStep): boolean => step.do === "set" && step.field === "readOnly";
+
+function describeManualReadOnlyChange(
+  steps: readonly ChangePlanStep[],
+  { update, instances }: Spec,
+): ValidationProblem[] {
+  const isManual = update.primary === "manual" || update.strategy === "onDelete";
+  if (!isManual || !steps.some(changesReadOnly)) return [];
+  const action = instances === 1 ? "restart the instance" : "switch over";
+  return [createPlanEntry(["spec", "readOnly"], `manual: readOnly takes effect only after you ${action}`)];
 }
 
 /** Says of each disruptive step whether it waits for the window. */
@@ -30,6 +46,7 @@ function describeWindowWait(
   const when = opens === undefined ? "a window that never opens" : `${opens} UTC`;
   const lines = steps.flatMap((step) => {
     if (step.do === "restart" && !step.byHand) return [`restarts wait for ${when}`];
+    if (changesReadOnly(step)) return [`the change of readOnly waits for ${when}`];
     if (step.do === "exchange") return [`volume replacements wait for ${when}`];
     if (step.do === "remove" && step.switchover)
       return ["does not apply to the switchover that removes the primary"];

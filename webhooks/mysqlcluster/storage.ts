@@ -5,6 +5,7 @@ import {
   listDeletedVoterVolumes,
   INSTANCES_GROUP,
   listDeclaredVoters,
+  type DeclaredMember,
   type MemberGroupName,
 } from "../../api/kinds/members";
 import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
@@ -124,23 +125,42 @@ export const needsNoMove = (
     (one) => one.instance === instance && one.storageClass === storageClass,
   );
 
+/** Returns the override that gives a voter its own StorageClass, if there is one. */
+function findClassOverride(
+  { spec: { overrides = [] } }: ClusterAdmissionChange["next"],
+  { group, ordinal }: DeclaredMember,
+) {
+  const index = overrides.findIndex(
+    ({ ordinals }) => group === INSTANCES_GROUP && ordinals.includes(ordinal),
+  );
+  const wanted = overrides[index]?.storage?.storageClass;
+  return wanted === undefined ? undefined : { field: `spec.overrides[${index}].storage`, wanted };
+}
+
 /** An unfinished move could never finish without a dispensable instance. */
 function rejectScaleInDuringMove({ next, previous = next }: ClusterAdmissionChange): ValidationProblem[] {
   const [before, after] = [listDeclaredVoters(previous), listDeclaredVoters(next)];
   if (countToleratedFailures(before.length) === 0 || countToleratedFailures(after.length) > 0) return [];
-  const wanted = next.spec.storage?.storageClass;
-  const hasOverrides = next.spec.overrides?.some(({ storage }) => storage?.storageClass !== undefined);
-  if (wanted === undefined || hasOverrides === true) return [];
-  const unmoved = listDataVolumeStatuses(previous.status).find(
-    ({ instance, storageClass = wanted }) =>
-      storageClass !== wanted && after.some(({ name }) => name === instance),
-  );
+  const inherited = { field: "spec.storage", wanted: next.spec.storage?.storageClass };
+  const [unmoved] = after.flatMap((voter) => {
+    const { field, wanted } = findClassOverride(next, voter) ?? inherited;
+    return listDataVolumeStatuses(previous.status)
+      .filter(
+        ({ instance, storageClass = wanted }) =>
+          instance === voter.name && wanted !== undefined && storageClass !== wanted,
+      )
+      .map((volume) => ({ ...volume, field, wanted }));
+  });
   if (!unmoved) return [];
   return [
-    rejectField(["spec", "instances"], `${unmoved.instance} has not moved to StorageClass ${wanted} yet`, {
-      got: `${before.length} -> ${after.length} voters`,
-      remedy: `Wait for the move, or set spec.storage.storageClass: ${unmoved.storageClass}.`,
-    }),
+    rejectField(
+      ["spec", "instances"],
+      `${unmoved.instance} has not moved to StorageClass ${unmoved.wanted} yet`,
+      {
+        got: `${before.length} -> ${after.length} voters`,
+        remedy: `Wait for the move, or set ${unmoved.field}.storageClass: ${unmoved.storageClass}.`,
+      },
+    ),
   ];
 }
 
@@ -154,7 +174,9 @@ export function validateStorageClass(change: ClusterAdmissionChange): Validation
   const got = `${before ?? "default"} -> ${after ?? "default"}`;
   if (after === undefined) return [warnStorageClassRemoved(path)];
   const instances = [...listDeclaredVoters(previous), ...listDeclaredVoters(next)];
-  if (instances.every(({ name }) => needsNoMove(change, name, after))) return [];
+  const inheriting = instances.filter((voter) => !findClassOverride(next, voter));
+  if (inheriting.every(({ name }) => needsNoMove(change, name, after)))
+    return rejectScaleInDuringMove(change);
   if (countToleratedFailures(listDeclaredVoters(next).length) > 0) return [];
   const remedy = "Set spec.instances: 3 first, or create a new cluster.";
   return [

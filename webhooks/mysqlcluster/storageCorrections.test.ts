@@ -73,11 +73,48 @@ test("the plan announces the switchover when the primary moves to a class of its
   expect(print({}, after, { primary: "shop-2" })).toContain("at the switchover");
 });
 
+test.each<[string, MySQLClusterSpec]>([
+  ["spec.overrides[0].storage", override("fast")],
+  ["spec.storage", { ...data("fast"), overrides: [{ ordinals: [2], storage: { storageClass: "slow" } }] }],
+])("scaling in to one instance waits for the move that %s requests", (field, spec) => {
+  expect(print({ ...spec, instances: 3 }, spec, bound("10Gi"))).toContain(
+    `Wait for the move, or set ${field}.storageClass: slow.`,
+  );
+});
+
+test("a single instance with a class of its own is unaffected by the cluster's class", () => {
+  const spec = (storageClass: string) => ({ ...data(storageClass), ...override("slow") });
+  expect(errors(spec("standard"), spec("fast"), bound("10Gi"))).toEqual([]);
+});
+
+test.each<MySQLClusterSpec>([
+  { storage: { extra: [{ name: "own", size: "1Gi", mountPath: "/var/lib/mysql" }] } },
+  {
+    pod: {
+      volumes: [{ name: "own", emptyDir: {} }],
+      volumeMounts: [{ name: "own", mountPath: "/var/lib/mysql/" }],
+    },
+  },
+])("warns that a volume at /var/lib/mysql holds no data: %j", (spec) => {
+  expect(errors({}, spec)).toEqual([]);
+  expect(print({}, spec)).toContain("MySQL stores no data in /var/lib/mysql");
+});
+
+test.each([{ primary: "manual" }, { strategy: "onDelete" }] as const)(
+  "with %j, the plan says that readOnly needs a manual step",
+  (update) => {
+    expect(print({ update }, { update, readOnly: true })).toContain(
+      "readOnly takes effect only after you switch over",
+    );
+  },
+);
+
 const maintenance = { windows: [{ schedule: "0 3 * * *", duration: "2h" }], restarts: "window" } as const;
 
 test.each<[MySQLClusterSpec, string]>([
   [{ storage: { storageClass: "fast" } }, "window: volume replacements wait for 2026-11-22 03:00 UTC"],
   [{ instances: 1 }, "window: does not apply to the switchover that removes the primary"],
+  [{ readOnly: true }, "window: the change of readOnly waits for 2026-11-22 03:00 UTC"],
   [{ update: { agent: "now" } }, "window: does not apply to update.agent: now"],
 ])("outside the window, the plan of %j says whether it waits", (change, line) => {
   expect(print({ maintenance }, { maintenance, ...change }, { primary: "shop-2" })).toContain(line);

@@ -1,9 +1,13 @@
 /** The archiver stops before its successor starts, so a new pod template is checked before it is applied. */
+import { isDeepStrictEqual } from "node:util";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { containsDesiredFields } from "../../../lib/kube/apply";
 import type { Pod } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/run/context";
-import { checkRecreation, type PreflightHold } from "../../core/run/preflight/check";
+import { pickDesiredFields } from "../../../lib/kube/webhookMutations";
+import { dryRunWorkload } from "../../core/run/preflight/admission";
+import type { PreflightHold } from "../../core/run/preflight/replacement";
+import { checkRecreation } from "../../core/run/preflight/check";
 import { deleteTrials } from "../../core/run/preflight/trial";
 import type { Deployment } from "./deployment";
 import type { ForeignObject } from "../../../lib/kube/foreign";
@@ -35,9 +39,20 @@ async function checkArchiverUpdate(
   // An archiver with an outdated store or cluster ID must stop, whether or not its successor can start.
   const isStillValid =
     pod.metadata.annotations?.[ANNOTATION.job] === template.metadata?.annotations?.[ANNOTATION.job];
-  const isChanged = !containsDesiredFields(stored?.spec?.template, JSON.parse(JSON.stringify(template)));
-  if (isChanged && isStillValid && replicas !== 0)
-    return checkRecreation(context, { ...pod, spec: pod.spec }, template);
+  const changed =
+    isStillValid && replicas !== 0 ? await findChangedTemplate(context, { stored, wanted }) : undefined;
+  if (changed) return checkRecreation(context, { ...pod, spec: pod.spec }, changed);
   await deleteTrials(context, [pod.metadata.name]);
   return undefined;
+}
+
+/** Returns the new template as webhooks would mutate it, unless that is the one that is already stored. */
+async function findChangedTemplate(context: ReconcileContext, { stored, wanted }: DeploymentUpdate) {
+  const current = stored?.spec?.template;
+  const desired: unknown = JSON.parse(JSON.stringify(wanted.spec?.template));
+  if (containsDesiredFields(current, desired)) return undefined;
+  const next = (await dryRunWorkload(context, wanted)).spec?.template;
+  return isDeepStrictEqual(pickDesiredFields(current, desired), pickDesiredFields(next, desired))
+    ? undefined
+    : next;
 }

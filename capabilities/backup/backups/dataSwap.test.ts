@@ -1,8 +1,9 @@
-/** Tests which cluster ID backups get around a data swap, and what interrupted backups report. */
+/** Tests which cluster ID backups get around a data swap, what interrupted backups report, and that proxies stay. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
 import { createTestReconcilers } from "../../../test/kit/controller/reconcilers";
+import type { ProxyDeployment } from "../../core/run/proxies";
 import { BackupHistoryCache } from "./historyCache";
 
 let w: RestoreTestHarness;
@@ -156,4 +157,27 @@ test("counts all of a cluster's backups until its cluster ID is known", () => {
   expect(good()).toBe("old");
   book.setClusterId("retail/shop", "b");
   expect(good()).toBeUndefined();
+});
+
+test("an in-place restore keeps the proxy pods, and a later quorum recovery replaces them", async () => {
+  const readTemplate = () => w.kube.find<ProxyDeployment>("Deployment retail/shop-proxy")!.spec?.template;
+  w.applySpec({ backup: SAMPLE_BACKUP_STORES, proxy: { type: "haproxy" } });
+  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  await reconcileTimes(2);
+  const [before, former] = [readTemplate(), clusterId()];
+  await closeForSwap();
+  await completeSwap();
+  w.openMembers("shop-1");
+  await reconcileTimes(2);
+  expect(clusterId()).not.toBe(former);
+  expect(readTemplate()).toEqual(before);
+
+  w.ports = { ...w.ports, reconcilers: createTestReconcilers() }; // These know of no restore.
+  await reconcileTimes(2);
+  expect(readTemplate()).toEqual(before);
+
+  const recovered = { clusterId: "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f11", formerClusterIds: [clusterId()!] };
+  w.simulateHealthyMembers(["shop-1"], recovered);
+  await reconcileTimes(2);
+  expect(JSON.stringify(readTemplate())).toContain(recovered.clusterId);
 });

@@ -39,14 +39,16 @@ export const createDataSwapReconciler = (known: RestoreReconcilerDependencies): 
     if (store === undefined) return {};
     const restore = (await readOpenRecords(store)).find(isRestoreInProgress);
     if (!restore) return {};
-    const { instance } = restore.status ?? {};
+    const { instance, swap } = restore.status ?? {};
     const closed = (isRestoreAwaitingCleanup(restore) ? isDataSwapRequested : isClosedForDataSwap)(
       restore,
       context.clusterId,
     );
     const follows = restore.spec.followed === true && { follows: true as const };
     const kept = instance !== undefined && { keptOn: instance };
-    return { exchange: { name: restore.metadata.name, closed, ...kept, ...follows } };
+    return {
+      exchange: { name: restore.metadata.name, closed, clusterId: swap?.clusterId, ...kept, ...follows },
+    };
   },
 });
 

@@ -2,8 +2,14 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import type { MemberGroupName, MemberKind } from "../../../api/kinds/members";
 import type { PersistentApiRejection } from "../../../lib/kube/errors";
+import type { StatefulSet } from "../../../lib/kube/objects";
 import type { PodProblem } from "./podProblem";
 import type { PendingPodResize } from "./podResize";
+
+export interface StatefulSetUpdate {
+  readonly stored: StatefulSet;
+  readonly wanted: StatefulSet;
+}
 
 /** The state of one member in one reconcile, as reported by Kubernetes and by its agent. */
 export interface ObservedInstance {
@@ -41,6 +47,8 @@ export interface ObservedInstance {
     readonly refusesWrites?: true;
     /** Kubernetes has observed this revision of the StatefulSet, so a new pod will use it. */
     readonly settled: boolean;
+    /** Set if the new pod template is applied only after its preflight checks (ADR 0050). */
+    readonly pendingSet?: StatefulSetUpdate;
   };
   readonly pod?: {
     readonly uid?: string;
@@ -53,6 +61,8 @@ export interface ObservedInstance {
     readonly createdAt?: string;
     readonly readySince?: string;
     readonly terminating: boolean;
+    /** The pod is terminating, but its kubelet is not completing that, usually because the node is down. */
+    readonly isStuckTerminating?: true;
     /** No main container has run yet. A pod that waits for a volume or a scheduler reports no error. */
     readonly neverStarted?: true;
     /** Why the pod is not running, such as Unschedulable, with the message from Kubernetes. */

@@ -3,7 +3,7 @@ import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
 import { INSTANCES_GROUP } from "../../../api/kinds/members";
 import { parseInstanceOrdinal, resourceNames } from "../../../api/kinds/names";
-import { parseQuantity } from "../../../api/kinds/quantity";
+import { parseQuantity, parseQuantityNanos } from "../../../api/kinds/quantity";
 import { listDataVolumeStatuses } from "../../../api/plan/volumeChanges";
 import { isForbiddenError } from "../../../lib/kube/errors";
 import type { KubeObject } from "../../../lib/kube/objects";
@@ -11,6 +11,7 @@ import type { KubeClient } from "../../../lib/kube/port";
 import { resolveClusterForMember, type DefaultedCluster } from "./cluster";
 import { computeNewVolumeSize } from "./dataClaim";
 import type { ObservedInstance } from "./instance";
+import { findQuotaShortage, isScopedQuota, type QuotaCharge, type ResourceQuota } from "./resourceQuota";
 
 type Claim = KubeObject & Pick<V1PersistentVolumeClaim, "spec" | "status">;
 type Member = Pick<ObservedInstance, "name" | "group">;
@@ -18,14 +19,8 @@ type Member = Pick<ObservedInstance, "name" | "group">;
 export interface StorageClass extends KubeObject {
   readonly allowVolumeExpansion?: boolean;
   readonly volumeBindingMode?: string;
-}
-
-export interface ResourceQuota extends KubeObject {
-  readonly spec?: { readonly scopes?: readonly string[]; readonly scopeSelector?: object };
-  readonly status?: {
-    readonly hard?: Readonly<Record<string, string>>;
-    readonly used?: Readonly<Record<string, string>>;
-  };
+  readonly reclaimPolicy?: string;
+  readonly provisioner?: string;
 }
 
 /** Classes and quotas that the controller may not list are empty, and block nothing. */
@@ -173,18 +168,18 @@ export function findVolumeReplacementProblem(
 const getRequestedBytes = (spec: Claim["spec"]): number =>
   parseQuantity(spec?.resources?.requests?.["storage"] ?? "0");
 
-/** Returns what one claim counts towards each quota key that a replacement can exceed. */
-const getQuotaUsage = (storageClass: string | undefined, bytes: number): Record<string, number> => ({
-  "requests.storage": bytes,
-  ...(storageClass !== undefined && {
-    [`${storageClass}.storageclass.storage.k8s.io/requests.storage`]: bytes,
-    [`${storageClass}.storageclass.storage.k8s.io/persistentvolumeclaims`]: 1,
-  }),
-});
-
-/** Only the API server knows which objects a scoped quota covers. */
-export const isScopedQuota = ({ spec }: ResourceQuota): boolean =>
-  spec?.scopeSelector !== undefined || (spec?.scopes ?? []).length > 0;
+/** Returns what `count` claims of this class and size count towards a quota. */
+export function getClaimCharge(storageClass: string | undefined, bytes: number, count = 1): QuotaCharge {
+  const amounts: Record<string, number> = {
+    "requests.storage": bytes,
+    persistentvolumeclaims: 1,
+    "count/persistentvolumeclaims": 1,
+  };
+  return (key, quota) => {
+    const amount = amounts[key.replace(`${storageClass}.storageclass.storage.k8s.io/`, "")] ?? 0;
+    return isScopedQuota(quota) ? 0n : (parseQuantityNanos(amount * count) ?? 0n);
+  };
+}
 
 /** The old claim is deleted before the new one is created, so its share of the quota is available. */
 function describeExceededQuota(request: VolumeRequest, environment: StorageEnvironment): string | undefined {
@@ -195,23 +190,12 @@ function describeExceededQuota(request: VolumeRequest, environment: StorageEnvir
     storageClass = findStorageClass(undefined, environment)?.metadata.name,
   } = request;
   const old = environment.claims.find(({ metadata }) => metadata.name === claimName)?.spec;
-  const freed = getQuotaUsage(old?.storageClassName, getRequestedBytes(old));
-  const needed = Object.entries(getQuotaUsage(storageClass, sizeBytes));
-  for (const { metadata, status: { hard = {}, used = {} } = {} } of environment.quotas.filter(
-    (quota) => !isScopedQuota(quota),
-  )) {
-    const [key] =
-      needed.find(([key, amount]) => {
-        const limit = hard[key];
-        return (
-          limit !== undefined &&
-          parseQuantity(used[key] ?? "0") - (freed[key] ?? 0) + amount > parseQuantity(limit)
-        );
-      }) ?? [];
-    if (key !== undefined)
-      return `${field}: ResourceQuota ${metadata.name} limits ${key} to ${hard[key]}, which leaves no room to replace ${claimName}. Raise the quota, or revert the change.`;
-  }
-  return undefined;
+  const freed = getClaimCharge(old?.storageClassName, getRequestedBytes(old));
+  const shortage = findQuotaShortage(environment.quotas, getClaimCharge(storageClass, sizeBytes), freed);
+  return (
+    shortage &&
+    `${field}: ResourceQuota ${shortage.quota} limits ${shortage.key} to ${shortage.hard}, which leaves no room to replace ${claimName}. Raise the quota, or revert the change.`
+  );
 }
 
 /** A claim that has never had a volume holds no data. */

@@ -85,9 +85,9 @@ function guardedKube(kube: KubeClient, guard: DisruptionGuard): KubeClient {
     },
     release: (ref, uid) =>
       guard.runDisruption(`the recreation of ${ref.kind} ${ref.name}`, () => kube.release(ref, uid)),
-    delete: async (ref, uid, graceSeconds) => {
+    delete: async (ref, uid, options) => {
       const instance = INSTANCE_NAME_BY_KIND[ref.kind]?.(ref.name);
-      const call = () => kube.delete(ref, uid, graceSeconds);
+      const call = () => kube.delete(ref, uid, options);
       const isFree = instance === undefined || !guard.isInstance(instance);
       return isFree ? call() : guard.runDisruption(describeRemoval(instance), call);
     },

@@ -7,6 +7,7 @@ import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import type { SourceClusterIntent } from "../../../api/wire/site";
 import type { AgentTlsCredentials } from "../../../lib/agentClient/client";
 import type { ObservedInstance } from "../cluster/instance";
+import type { PreflightHold } from "./preflight/replacement";
 import type { ForeignObject } from "../../../lib/kube/foreign";
 import type {
   FinalBackupWait,
@@ -59,6 +60,8 @@ export interface ObservedClusterState {
   readonly exchanged: readonly string[];
   /** The field, cause and remedy if a claim that a pod needs cannot be provisioned. */
   readonly claimProblem: string;
+  /** Why StatefulSets keep their previous pod template, by instance name in restart order. */
+  readonly templateHolds: ReadonlyMap<string, PreflightHold>;
   /** An in-place restore that has not been concluded. */
   readonly exchange: {
     /** The name of the MySQLRestore. */
@@ -69,6 +72,8 @@ export interface ObservedClusterState {
     readonly keptOn?: string;
     /** The restored data comes from this cluster's replication source. */
     readonly follows?: true;
+    /** The cluster ID that the latest swap assigns. */
+    readonly clusterId?: string;
   };
   /** A major upgrade cannot be checked until an agent is replaced, whatever `update.agent` says. */
   readonly needsCurrentAgents: true;

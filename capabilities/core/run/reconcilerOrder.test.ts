@@ -6,9 +6,9 @@ import type { Reconciler } from "./reconciler";
 import { resolveReconcilerOrder, sortReconcilers, type ReconcilerDependencies } from "./reconcilerOrder";
 
 const RELEASED_ORDER =
-  `catalog tls accounts config services network link restore init instances claims exchange members
+  `catalog tls accounts config services network link restore init instances claims exchange members templates
   sites pools storage certified endpoints declared filling upgradeCheck operations restores backups archive
-  monitoring proxy retirement resources hours rollout preference stop`.split(/\s+/);
+  monitoring proxy binlog retirement resources hours rollout preference stop`.split(/\s+/);
 
 test("reconcilers keep their order and metric labels, whatever order they are registered in", () => {
   const reversed = [...describeReconcilers()].reverse();

@@ -54,6 +54,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   },
 
   // These act on the state that the agents reported.
+  templates: { after: ["members"], reads: ["instances"], writes: ["templateHolds"] },
   sites: {
     after: ["members"],
     reads: ["credentials", "instances", "site"],
@@ -61,14 +62,14 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   },
   pools: { after: ["members"], reads: ["instances"] },
   storage: {
-    after: ["members"],
-    reads: ["credentials", "instances", "exchange"],
+    after: ["templates"],
+    reads: ["templateHolds", "credentials", "instances", "exchange"],
     writes: ["volumes", "exchanged", "growsWhileHeld"],
   },
   certified: { after: ["members"], reads: ["tls", "instances"], writes: ["rotation", "certified"] },
   endpoints: { after: ["members"], reads: ["instances"], writes: ["unpublished"] },
   declared: { after: ["members"], reads: ["applicationHost", "credentials", "instances", "site"] },
-  filling: { after: ["members"], reads: ["instances"], writes: ["filling"] },
+  filling: { after: ["templates"], reads: ["instances"], writes: ["filling"] },
   upgradeCheck: {
     after: ["members"],
     reads: ["credentials", "instances"],
@@ -76,14 +77,23 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   },
   operations: {
     after: ["certified", "filling", "upgradeCheck"],
-    reads: ["credentials", "instances", "exchange", "site", "rotation", "filling", "upgradeCheck"],
+    reads: [
+      "credentials",
+      "instances",
+      "exchange",
+      "site",
+      "rotation",
+      "filling",
+      "upgradeCheck",
+      "templateHolds",
+    ],
     writes: ["operation", "instances", "needsCurrentAgents"],
   },
   restores: { after: ["operations"], reads: ["credentials", "instances", "operation"], writes: ["exchange"] },
   backups: { after: ["restores"], reads: ["instances", "exchange"], writes: ["backups"] },
   archive: { after: ["backups"], reads: ["instances"], writes: ["archive"] },
   monitoring: { writes: ["monitoring"] },
-  proxy: { writes: ["proxies"] },
+  proxy: { after: ["restores"], reads: ["exchange"], writes: ["proxies"] },
   binlog: { after: ["tls", "network"], writes: ["binlogService"] },
 
   // These remove or restart pods, so requested operations go first. Scale-in needs the pools' current sizes.
@@ -96,7 +106,15 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   },
   rollout: {
     after: ["retirement", "resources"],
-    reads: ["credentials", "instances", "exchange", "operation", "needsCurrentAgents", "retirement"],
+    reads: [
+      "credentials",
+      "instances",
+      "exchange",
+      "operation",
+      "needsCurrentAgents",
+      "retirement",
+      "templateHolds",
+    ],
     writes: ["rollout"],
   },
   preference: {

@@ -103,6 +103,26 @@ describe("a planned restart", () => {
     expect([status().phase, ...reasons("Replicating")]).toEqual(["NoQuorum", "Broken"]);
   });
 
+  test.each([
+    ["shuts down normally", "Restarting", 60_000, "False"],
+    ["is on a node that has stopped reporting", "Broken", 60_000, "True"],
+    ["outlives its grace period", "Broken", -60_000, "False"],
+  ])("whose old pod %s is reported as %s", async (...[, reason, graceLeftMs, containersReady]) => {
+    await w.createReadyCluster();
+    const pod = { apiVersion: "v1", kind: "Pod", namespace: "retail", name: "shop-2-0" };
+    await w.kube.patch(pod, { metadata: { deletionTimestamp: time(graceLeftMs) } });
+    w.agents.members.delete("shop-2");
+    await w.run();
+    setPodStatus("shop-2", {
+      conditions: [
+        { type: "Ready", status: "False" },
+        { type: "ContainersReady", status: containersReady },
+      ],
+    });
+    await w.run();
+    expect(reasons("Ready")).toEqual([reason]);
+  });
+
   test("does not repeat the warning about a volume that is filling up", async () => {
     await createSingleInstance();
     const disk = { freeBytes: 1e9, totalBytes: 1e10 };

@@ -15,6 +15,7 @@ import {
   getProxyDeploymentRef,
   readProxyDeployment,
 } from "../../core/run/proxies";
+import { chooseProxyClusterId, withRestoredClusterId } from "./clusterId";
 import { buildProxyDisruptionBudget, buildProxyDeployment, buildProxyPodLabels } from "./deployment";
 import type { ProxyCertificateInfo, ProxySpec, ProxyKind } from "./kind";
 import { getProxyKind } from "./kinds";
@@ -67,14 +68,16 @@ async function applyProxies(
   proxy: ProxySpec,
   kind: ProxyKind,
 ): Promise<Partial<ObservedClusterState>> {
-  const { cluster, clusterId, settings, applier, kube, namespace, name } = context;
+  const { cluster, settings, applier, kube, namespace, name } = context;
   // Read the Secret again, because enabling a proxy adds a name to the certificate earlier in this reconcile.
   const tls = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.tlsSecret(name) };
   const certificate = readProxyCertificateInfo(await kube.get<Secret>(tls));
-  const wanted = buildProxyDeployment({ cluster, clusterId, proxy, kind, certificate }, settings);
+  const stored = await readProxyDeployment(context);
+  const clusterId = chooseProxyClusterId(context, stored);
+  const built = buildProxyDeployment({ cluster, clusterId, proxy, kind, certificate }, settings);
+  const wanted = clusterId === context.clusterId ? built : withRestoredClusterId(built, context.clusterId);
   const foreign = await applier.applyAll([wanted, buildProxyDisruptionBudget(cluster)]);
   if (proxy.type !== "proxysql") await deleteAccountsSecret(context);
-  const stored = await readProxyDeployment(context);
   const pods = await kube.list<Pod>({
     apiVersion: "v1",
     kind: "Pod",

@@ -51,6 +51,6 @@ test("shortens the grace period of lingering pods only", async () => {
   w.kube.put({ ...stored, status, metadata: going } as Pod);
   const deletion = vi.spyOn(w.kube, "delete");
   await w.run();
-  expect(deletion).toHaveBeenCalledWith(expect.anything(), stored.metadata.uid, 1);
+  expect(deletion).toHaveBeenCalledWith(expect.anything(), stored.metadata.uid, { graceSeconds: 1 });
   expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
 });

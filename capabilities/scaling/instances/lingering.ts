@@ -26,5 +26,7 @@ export async function terminateLingeringPods(
   pods: readonly Pod[],
 ): Promise<void> {
   const lingering = pods.filter((pod) => isTerminationBlockedBySidecar(pod, now));
-  await Promise.all(lingering.map((pod) => kube.delete(toObjectRef(pod), pod.metadata.uid, GRACE_SECONDS)));
+  await Promise.all(
+    lingering.map((pod) => kube.delete(toObjectRef(pod), pod.metadata.uid, { graceSeconds: GRACE_SECONDS })),
+  );
 }

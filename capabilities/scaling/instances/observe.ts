@@ -61,12 +61,29 @@ export function observeMemberPod(name: string, pods: readonly Pod[], now: Date):
     ...readPodTimestamps(found),
     phase: status?.phase,
     terminating: metadata.deletionTimestamp !== undefined,
+    ...observeTermination(found, now),
     ...observeStartup(found, now),
     ...(startedWith && { startedWith }),
     ...(revision !== undefined && { revision }),
     ...observeMysqlContainer(found),
     ...observeOomKill(found),
   };
+}
+
+/** The time that a kubelet may need to remove a pod after its grace period has ended. */
+const POD_REMOVAL_MS = 30_000;
+
+/** When a node stops reporting, Kubernetes marks its pods as not ready, but nobody updates their containers. */
+function observeTermination(
+  { metadata, spec, status }: Pod,
+  now: Date,
+): Pick<ObservedPod, "isStuckTerminating"> {
+  if (metadata.deletionTimestamp === undefined) return {};
+  const getCondition = (wanted: string) => status?.conditions?.find(({ type }) => type === wanted)?.status;
+  const isNodeLost =
+    getCondition("Ready") === "False" && getCondition("ContainersReady") === "True" && !spec?.readinessGates;
+  const isOverdue = now.getTime() - Date.parse(metadata.deletionTimestamp) > POD_REMOVAL_MS;
+  return isNodeLost || isOverdue ? { isStuckTerminating: true } : {};
 }
 
 function observeStartup(pod: Pod, now: Date): Pick<ObservedPod, "trouble" | "neverStarted"> {

@@ -40,7 +40,8 @@ import { explainImagePullFailures } from "./pullSecrets";
 import { readPodRejections } from "./podRejections";
 import { observeInstanceResize } from "./sizes";
 import { buildStatefulSet } from "./statefulset";
-import type { ObservedInstance } from "../../core/cluster/instance";
+import { clearTemplateHolds, needsTemplateCheck } from "./pendingTemplates";
+import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
 import { PartialReconcileError } from "../../core/run/runReconcilers";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
 
@@ -73,21 +74,16 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
     sets.map((set) => inferMemberFromStatefulSet(name, set)),
     wanted,
   );
-  const built = wanted.map((member) => {
-    const before = existing.get(member.name);
-    return buildStatefulSet(
-      {
-        ...buildMemberInput(context, member),
-        replicas: computeReplicas(context, { set: before, pod: findMemberPod(member.name, pods) }),
-      },
-      before,
-    );
-  });
+  const { built, pending } = buildStatefulSets(context, wanted, { existing, pods });
   built.filter((set) => fresh.has(set.metadata.name)).forEach((set) => applier.forget(set));
   const isAtRisk = wanted.some(({ name, kind }) => kind !== "learner" && deleted.has(name));
   const objects = [...buildSupportingObjects(context, { wanted, left, isAtRisk, claims }), ...built];
   const applied = await applyAll(context, objects);
   const { foreign } = applied;
+  await clearTemplateHolds(
+    context,
+    sets.filter(({ metadata }) => !pending.has(metadata.name)),
+  );
   await startDepartingMembers(
     context,
     left.flatMap((member) => existing.get(member.name) ?? []),
@@ -103,7 +99,8 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
       const blockedBy = findPodPrerequisiteBlocker(context, applied, member);
       const leaving = await isLeftoverFromScaleIn(context, member, stored);
       const volumeDeleted = deleted.has(member.name) && !leaving;
-      const found = observeInstance(context, member, { ...stored, blockedBy, volumeDeleted });
+      const pendingSet = blockedBy === undefined ? pending.get(member.name) : undefined;
+      const found = observeInstance(context, member, { ...stored, blockedBy, volumeDeleted, pendingSet });
       return { ...found, ...(leaving && { leaving }) };
     }),
   );
@@ -122,6 +119,26 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
   const error = applied.error ?? listError;
   if (error !== undefined) throw new PartialReconcileError(found, error);
   return found;
+}
+
+/** `built` is applied now. `pending` holds the updates that need preflight checks, by member name. */
+function buildStatefulSets(
+  context: ReconcileContext,
+  members: readonly DeclaredMember[],
+  { existing, pods }: { readonly existing: ReadonlyMap<string, StatefulSet>; readonly pods: readonly Pod[] },
+) {
+  const built: StatefulSet[] = [];
+  const pending = new Map<string, StatefulSetUpdate>();
+  for (const member of members) {
+    const stored = existing.get(member.name);
+    const replicas = computeReplicas(context, { set: stored, pod: findMemberPod(member.name, pods) });
+    const wanted = buildStatefulSet({ ...buildMemberInput(context, member), replicas }, stored);
+    const observePod = () => observeInstance(context, member, { pods, existing: stored }).pod;
+    if (stored && needsTemplateCheck(context.cluster, { stored, wanted }, observePod))
+      pending.set(member.name, { stored, wanted });
+    else built.push(wanted);
+  }
+  return { built, pending };
 }
 
 /**
@@ -298,12 +315,13 @@ interface MemberObjects {
   readonly blockedBy?: string;
   readonly refused?: PersistentApiRejection;
   readonly volumeDeleted?: boolean;
+  readonly pendingSet?: StatefulSetUpdate;
 }
 
 function observeInstance(
   context: ReconcileContext,
   member: DeclaredMember,
-  { pods, existing, blockedBy, refused, volumeDeleted = false }: MemberObjects,
+  { pods, existing, blockedBy, refused, pendingSet, volumeDeleted = false }: MemberObjects,
 ): ObservedInstance {
   const input = buildMemberInput(context, member);
   const revision = computePodRevision(input);
@@ -319,6 +337,7 @@ function observeInstance(
     revision,
     image: resolveComponentImage("engine", input.cluster.spec, context.settings.images),
     settled,
+    pendingSet,
     ...(context.cluster.spec.readOnly && { refusesWrites: true as const }),
     ...(blockedBy !== undefined && { blockedBy }),
     ...(restart && { restart }),

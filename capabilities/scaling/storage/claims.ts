@@ -28,9 +28,7 @@ import type { Reconciler } from "../../core/run/reconciler";
 import { PartialReconcileError } from "../../core/run/runReconcilers";
 import { PVC_TYPE } from "./observe";
 import type { VolumeClaim } from "./volume";
-
-/** A claim that is still unbound after this time needs attention. */
-const PROVISIONING_TIMEOUT_MS = 300_000;
+import { bindExtraClaim, PROVISIONING_TIMEOUT_MS } from "./volumeTrial";
 
 /** The instances reconciler reports `claimProblem`, ahead of the scheduling failure that it causes. */
 export const claimsReconciler: Reconciler = {
@@ -92,7 +90,8 @@ function blockRestarts(
     ...(claimProblem !== undefined && { claimProblem }),
     instances: instances.map((instance) => {
       const wait = waits.get(instance);
-      if (!wait || !instance.target || isUnstarted(instance)) return instance;
+      if (!wait || !instance.target) return instance;
+      if (isUnstarted(instance) && !instance.target.pendingSet) return instance;
       return { ...instance, target: { blockedBy: wait.waitsFor, ...instance.target } };
     }),
   };
@@ -125,20 +124,30 @@ const isReplaceable = (context: ClaimContext, claim: VolumeClaim, request: Volum
   !claim.spec?.selector &&
   isClaimSuperseded(claim, request, context);
 
+/** Fails with a conflict if the claim has changed since it was read, because it may now be bound and hold data. */
+function deleteUnboundClaim({ kube }: ClaimContext, claim: VolumeClaim): Promise<void> {
+  const { uid, resourceVersion } = claim.metadata;
+  return kube.delete(toObjectRef(claim), uid, { resourceVersion });
+}
+
 async function checkExtraClaim(
   context: ClaimContext,
   instance: ObservedInstance,
   request: VolumeRequest,
 ): Promise<ClaimWait | undefined> {
   const claim = findClaim(context, request);
-  if (!claim || !isUnboundClaim(claim)) return undefined;
+  // A claim that has just been created may not be listed yet, or may have no status.
+  if (claim?.status?.phase === undefined) return instance.target?.pendingSet && waitForVolume(request);
+  if (!isUnboundClaim(claim)) return undefined;
   if (isReplaceable(context, claim, request)) {
     // The instances reconciler creates the replacement.
-    await context.kube.delete(toObjectRef(claim), claim.metadata.uid);
+    await deleteUnboundClaim(context, claim);
     return waitForVolume(request);
   }
-  if (!isUnstarted(instance) && waitsOnlyForPod(context, claim, request)) return undefined;
-  return waitForVolume(request, describeUnboundClaim(context, claim, request));
+  if (isUnstarted(instance) || !waitsOnlyForPod(context, claim, request))
+    return waitForVolume(request, describeUnboundClaim(context, claim, request));
+  const isBinding = await bindExtraClaim(context, instance, claim);
+  return isBinding ? waitForVolume(request, describeOverdueClaim(context, claim, request)) : undefined;
 }
 
 /** With WaitForFirstConsumer, or a class that cannot be read, the claim may not bind until a pod uses it. */
@@ -161,13 +170,19 @@ function describeUnboundClaim(
   claim: VolumeClaim,
   request: VolumeRequest,
 ): string | undefined {
-  const { environment, now, namespace } = context;
-  const missing = describeMissingClass(request, environment);
+  const missing = describeMissingClass(request, context.environment);
   if (missing !== undefined) return missing;
   // Until the scheduler has chosen a node, the obstacle is the pod and not its storage.
   const hasNode = claim.metadata.annotations?.["volume.kubernetes.io/selected-node"] !== undefined;
   if (!hasNode && waitsOnlyForPod(context, claim, request)) return undefined;
-  const { field, claimName } = request;
+  return describeOverdueClaim(context, claim, request);
+}
+
+function describeOverdueClaim(
+  { now, namespace }: ClaimContext,
+  claim: VolumeClaim,
+  { field, claimName }: VolumeRequest,
+): string | undefined {
   return now.getTime() - getCreationMs(claim) >= PROVISIONING_TIMEOUT_MS
     ? `${field}: no volume has been provisioned for ${claimName}. Correct the class or size, or revert the change. For the cause, run: kubectl describe pvc ${claimName} -n ${namespace}`
     : undefined;
@@ -210,7 +225,7 @@ async function repairDataClaim(
     return kube.release(toObjectRef(set), set.metadata.uid);
   }
   if (!claim || !isReplaceable(context, claim, request)) return;
-  await kube.delete(toObjectRef(claim), claim.metadata.uid);
+  await deleteUnboundClaim(context, claim);
   if (pod)
     await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) }, pod.uid);
 }

@@ -21,13 +21,15 @@ import {
 import type { ReconcileContext } from "../../core/run/context";
 import { describeDisruptionWait } from "../../core/run/disruption";
 import type { ObservedClusterState, VolumeState } from "../../core/run/observed";
-import { checkReplacement, type PreflightHold } from "../../core/run/preflight/check";
+import type { PreflightHold } from "../../core/run/preflight/replacement";
+import { checkReplacement } from "../../core/run/preflight/check";
 import { planRollingRestart } from "../../core/run/restarts";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import type { KubeObject, StatefulSet } from "../../../lib/kube/objects";
 import { needsVolumeReplacement } from "./status";
 import type { ObservedVolume } from "./volume";
 import type { VolumeSizePlan } from "./desiredSize";
+import { deleteVolumeTrials, tryDataVolume } from "./volumeTrial";
 
 /**
  * Returns the StorageClass that a volume must move to, if any. Only a spec change (template.ts) triggers a
@@ -122,6 +124,7 @@ export async function replaceNextVolume(
   const moving = new Map(volumes.flatMap((one) => (isMoving(one) ? [[one.instance, one]] : [])));
   const order = sortInRestartOrder(members.all, members.leader?.name).filter(({ name }) => moving.has(name));
   const [first] = order;
+  await deleteVolumeTrials(context, first);
   if (first === undefined) return volumes;
   const window = describeRestartWindowWait(context.cluster, context.now);
   if (window !== undefined)
@@ -161,8 +164,9 @@ async function deleteClaim(
     return { waitsFor: `StatefulSet ${name} to be recreated` };
   const hold =
     (await dryRunClaim(context, instance, set)) ??
-    (await checkReplacement(context, instance, { replacesVolume: true }));
-  if (hold) return hold;
+    (await checkReplacement(context, instance, { replacesVolume: true })) ??
+    (await tryDataVolume(context, instance, set.spec?.volumeClaimTemplates?.[0]?.spec));
+  if (hold) return { waitsFor: hold.waitsFor, problem: hold.problem };
   const ref = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { describeObjectRef, type KubeObject, type Pod } from "../../../lib/kube/objects";
-import { KubeError } from "../../../lib/kube/port";
+import { KubeError, type KubeDeleteOptions } from "../../../lib/kube/port";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { VolumeTestHarness } from "../../../test/kit/controller/volumeHarness";
 import type { VolumeClaim } from "./volume";
@@ -26,7 +26,7 @@ class ProvisionedCluster extends VolumeTestHarness {
     };
   }
 
-  addClass(name: string, volumeBindingMode = "Immediate"): void {
+  addClass(name: string, volumeBindingMode = "Immediate", reclaimPolicy = "Delete"): void {
     const annotations = { "storageclass.kubernetes.io/is-default-class": String(name === "standard") };
     this.kube.put({
       apiVersion: "storage.k8s.io/v1",
@@ -34,6 +34,7 @@ class ProvisionedCluster extends VolumeTestHarness {
       metadata: { name, annotations },
       allowVolumeExpansion: true,
       volumeBindingMode,
+      reclaimPolicy,
     } as KubeObject);
   }
 
@@ -69,6 +70,7 @@ class ProvisionedCluster extends VolumeTestHarness {
     super.syncStatefulSets();
     for (const claim of this.kube.all(PVC)) this.kube.put(this.provision(claim));
     for (const pod of this.kube.all("Pod") as Pod[]) {
+      if (pod.spec?.restartPolicy === "Never") continue;
       const extra =
         pod.spec?.volumes?.flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []) ?? [];
       const runs = [`data-${pod.metadata.name}`, ...extra].every(
@@ -94,6 +96,25 @@ class ProvisionedCluster extends VolumeTestHarness {
     this.applySpec(spec);
     this.refreshMemberStatuses();
     return this.settle();
+  }
+}
+
+/** Also assigns pods to a node, which trial pods need. A trial gets its node once its volumes can be provisioned. */
+class ScheduledCluster extends ProvisionedCluster {
+  listTrials = () => (this.kube.all("Pod") as Pod[]).filter(({ spec }) => spec?.restartPolicy === "Never");
+
+  override syncStatefulSets(): void {
+    super.syncStatefulSets();
+    for (const pod of this.kube.all("Pod") as Pod[]) {
+      const classes = (pod.spec?.volumes ?? []).flatMap(
+        ({ ephemeral, persistentVolumeClaim }) =>
+          (ephemeral?.volumeClaimTemplate ?? this.findClaim(persistentVolumeClaim?.claimName ?? ""))?.spec
+            ?.storageClassName ?? [],
+      );
+      const nodeName = classes.every((name) => this.workingClasses.has(name)) ? "a" : undefined;
+      const metadata = { creationTimestamp: new Date(this.nowMs).toISOString(), ...pod.metadata };
+      this.kube.put({ ...pod, metadata, spec: { ...pod.spec, nodeName } } as Pod);
+    }
   }
 }
 
@@ -228,6 +249,61 @@ describe("replacing a data volume", () => {
   });
 });
 
+describe("the trial volume", () => {
+  test("keeps every volume if the class provisions nothing, and is removed by a revert", async () => {
+    const cluster = new ScheduledCluster();
+    await start({}, cluster);
+    expect(await cluster.change(onClass("broken"))).toEqual([]);
+    cluster.nowMs += 600_000;
+    await cluster.run();
+    expectStalled(cluster, "spec.storage: StorageClass broken has not provisioned a trial volume");
+    await cluster.change({});
+    expect([cluster.deletedBoundClaims, cluster.listTrials()]).toEqual([[], []]);
+    expect(cluster.condition("Ready").status).toBe("True");
+  });
+
+  test.each<[string, number, (cluster: ScheduledCluster) => void]>([
+    ["is created once for a correction to a working class", 1, () => undefined],
+    [
+      "is omitted if it would leave a disk behind",
+      0,
+      (cluster) => cluster.addClass("fast", "Immediate", "Retain"),
+    ],
+    [
+      "is omitted if the quota has no room for it",
+      0,
+      (cluster) => cluster.setQuota("requests.storage", "30Gi", "30Gi"),
+    ],
+  ])("%s", async (_, trials, prepare) => {
+    const cluster = new ScheduledCluster();
+    await start({}, cluster);
+    await cluster.change(onClass("broken"));
+    prepare(cluster);
+    const deleted = await cluster.change(onClass("fast"));
+    expect(cluster.listClaims()).toEqual(Array(3).fill("fast Bound"));
+    expect(deleted.filter((call) => call.endsWith("-volume-trial"))).toHaveLength(1 + trials);
+    expect(cluster.listTrials()).toEqual([]);
+  });
+});
+
+test("a claim that binds just before its deletion is kept", async () => {
+  const cluster = new ProvisionedCluster();
+  cluster.kube.put(buildSampleCluster({ instances: 1, ...onClass("typo") }));
+  await cluster.settle();
+  const remove = cluster.kube.delete.bind(cluster.kube);
+  cluster.kube.delete = async (ref, uid, { resourceVersion }: KubeDeleteOptions = {}) => {
+    if (ref.kind === PVC) {
+      const { metadata } = await cluster.kube.patch(ref, { spec: { volumeName: "restored" } });
+      if (resourceVersion !== undefined && resourceVersion !== metadata.resourceVersion)
+        throw new KubeError(409, "delete the claim", "conflict");
+    }
+    return remove(ref, uid);
+  };
+  await expect(cluster.change({ instances: 1 })).rejects.toThrow("conflict");
+  await cluster.settle();
+  expect([cluster.listDeleteCalls(PVC), cluster.listDeleteCalls("Pod")]).toEqual([[], []]);
+});
+
 test("correcting the class of a new cluster replaces its unbound claim", async () => {
   const cluster = new ProvisionedCluster();
   cluster.kube.put(buildSampleCluster({ instances: 1, ...onClass("typo") }));
@@ -265,7 +341,31 @@ describe("adding an extra volume to a single instance", () => {
     expect(cluster.listClaims()).toEqual(["standard Bound", "fast Bound"]);
   });
 
-  test("the restart does not wait for a claim that binds only when a pod uses it", async () => {
+  test("a trial pod binds a WaitForFirstConsumer claim on the instance's node before the restart", async () => {
+    const cluster = new ScheduledCluster();
+    await start({ instances: 1 }, cluster);
+    cluster.addClass("local", "WaitForFirstConsumer");
+    expect(await cluster.change(withLogs("local"))).toEqual([]);
+    expect(cluster.listTrials()[0].spec).toMatchObject({
+      volumes: [{ persistentVolumeClaim: { claimName: "logs-shop-0-0" } }],
+      affinity: {
+        nodeAffinity: {
+          requiredDuringSchedulingIgnoredDuringExecution: {
+            nodeSelectorTerms: [{ matchFields: [{ values: ["a"] }] }],
+          },
+        },
+      },
+    });
+    cluster.nowMs += 600_000;
+    await cluster.run();
+    expectStalled(cluster, "no volume has been provisioned for logs-shop-0-0");
+    expect(JSON.stringify(cluster.kube.all("StatefulSet"))).not.toContain("logs-shop-0-0");
+    cluster.workingClasses.add("local");
+    expect(await cluster.settle()).toContain("delete Pod retail/shop-0-0");
+    expect(cluster.listTrials()).toEqual([]);
+  });
+
+  test("without a trial pod, the restart does not wait for a claim that binds only when a pod uses it", async () => {
     const cluster = await start({ instances: 1 });
     cluster.addClass("local", "WaitForFirstConsumer");
     expect(await cluster.change(withLogs("local"))).toEqual(["delete Pod retail/shop-0-0"]);

@@ -8,7 +8,8 @@ import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity
 import { hasWaiver as isWaived } from "../../../api/kinds/waivers";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
-import type { ResourceQuota, StorageClass } from "../../core/cluster/volumeProvisioning";
+import type { ResourceQuota } from "../../core/cluster/resourceQuota";
+import type { StorageClass } from "../../core/cluster/volumeProvisioning";
 import type { ReconcileContext } from "../../core/run/context";
 import type { ObservedClusterState, VolumeState } from "../../core/run/observed";
 import { PartialReconcileError } from "../../core/run/runReconcilers";

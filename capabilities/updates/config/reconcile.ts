@@ -4,16 +4,20 @@
  */
 import { createHash } from "node:crypto";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
-import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
+import { ANNOTATION, LABEL, buildClusterLabels } from "../../../api/kinds/labels";
 import { collectRequestedOptions } from "../../../api/plan/effectiveOptions";
-import { INSTANCES_GROUP, type MemberGroupName } from "../../../api/kinds/members";
+import { INSTANCES_GROUP, listDeclaredMembers, type MemberGroupName } from "../../../api/kinds/members";
 import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { readMinimumWriterEpoch } from "../../../api/kinds/siteRole";
 import { formatDemotionLine, formatWriterEpochLine } from "../../../api/wire/site";
 import { resolveClusterForGroup, type DefaultedCluster } from "../../core/cluster/cluster";
+import { getOptionSetName } from "../../../api/plan/groups";
+import { getContainerMemoryBytes } from "../../../api/plan/resize";
+import { isTemplateHeld } from "../../core/cluster/heldTemplate";
+import { getRequestedPodResources } from "../../core/cluster/podResize";
 import { type ReconcileContext } from "../../core/run/context";
-import { buildClusterOwnerReference, type KubeObject } from "../../../lib/kube/objects";
+import { buildClusterOwnerReference, type KubeObject, type StatefulSet } from "../../../lib/kube/objects";
 import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/configFiles";
 import { computeEffectiveOptions, renderMyCnf, type MyCnfOptions } from "../../core/cluster/options";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
@@ -32,17 +36,25 @@ export interface ClusterMysqlOptions {
 }
 
 /** Every group of members gets the same options, sized for that group's memory. Pure. */
-export function computeClusterMysqlOptions(cluster: DefaultedCluster): ClusterMysqlOptions {
-  const sized = (group: MemberGroupName, ordinal?: number) =>
+export function computeClusterMysqlOptions(
+  cluster: DefaultedCluster,
+  maxBytesByOptionSet: ReadonlyMap<string, number> = new Map(),
+): ClusterMysqlOptions {
+  const sized = (optionSet: string, group: MemberGroupName, ordinal?: number) =>
     computeEffectiveOptions(
       collectRequestedOptions(cluster.spec),
-      getMysqlMemoryBytes(resolveClusterForGroup(cluster, group, ordinal)),
+      Math.min(
+        getMysqlMemoryBytes(resolveClusterForGroup(cluster, group, ordinal)),
+        maxBytesByOptionSet.get(optionSet) ?? Infinity,
+      ),
     );
-  const pools = (cluster.spec.readReplicas ?? []).map(({ name }) => [name, sized(name)] as const);
+  const pools = (cluster.spec.readReplicas ?? []).map(({ name }) => [name, sized(name, name)] as const);
   const others = (cluster.spec.overrides ?? []).flatMap(({ ordinals, resources }) =>
-    resources === undefined ? [] : ordinals.map((one) => [String(one), sized(INSTANCES_GROUP, one)] as const),
+    resources === undefined
+      ? []
+      : ordinals.map((one) => [String(one), sized(String(one), INSTANCES_GROUP, one)] as const),
   );
-  return { options: sized(INSTANCES_GROUP), poolOptions: Object.fromEntries([...pools, ...others]) };
+  return { options: sized("", INSTANCES_GROUP), poolOptions: Object.fromEntries([...pools, ...others]) };
 }
 
 export function buildMyCnfConfigMap(
@@ -78,16 +90,47 @@ export function hashMysqlOptions(options: MyCnfOptions): string {
   return createHash("sha256").update(JSON.stringify(options)).digest("hex").slice(0, 10);
 }
 
+/**
+ * A pod from a held template has its previous memory, so its my.cnf must not be sized for more. The options that
+ * depend on memory are all dynamic, and the agents of larger pods raise them online.
+ */
+async function readHeldMemoryBytes({
+  kube,
+  cluster,
+  name,
+  namespace,
+}: ReconcileContext): Promise<Map<string, number>> {
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
+  const sets = await kube.list<StatefulSet>({
+    apiVersion: "apps/v1",
+    kind: "StatefulSet",
+    namespace,
+    labels,
+  });
+  const bytesByOptionSet = new Map<string, number>();
+  for (const { metadata, spec } of sets.filter(isTemplateHeld)) {
+    const member = listDeclaredMembers(cluster).find((one) => one.name === metadata.name);
+    if (!member || !spec) continue;
+    const bytes = getContainerMemoryBytes(getRequestedPodResources(spec.template) ?? {}) ?? Infinity;
+    const optionSet = getOptionSetName(cluster.spec, member);
+    bytesByOptionSet.set(optionSet, Math.min(bytes, bytesByOptionSet.get(optionSet) ?? Infinity));
+  }
+  return bytesByOptionSet;
+}
+
 /** Applies the ConfigMap, and returns the options that mysqld will use at its next start. */
 export async function reconcileMysqlConfig(
   context: ReconcileContext,
 ): Promise<Partial<ObservedClusterState>> {
   const all = computeClusterMysqlOptions(context.cluster);
+  const files = computeClusterMysqlOptions(context.cluster, await readHeldMemoryBytes(context));
   return {
     ...all,
     ...appendNameConflicts(
       context,
-      await context.applier.applyAll([buildMyCnfConfigMap(context, all)], { dependents: () => "every pod" }),
+      await context.applier.applyAll([buildMyCnfConfigMap(context, files)], {
+        dependents: () => "every pod",
+      }),
     ),
   };
 }

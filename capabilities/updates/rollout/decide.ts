@@ -63,7 +63,7 @@ function decideNext(
   const findRestartBlocker = (instance: ObservedInstance) =>
     findPodDeletionBlocker(instance, members, exchange);
   if (settling !== undefined) return wait(settling);
-  const unsettled = candidates.find(({ target }) => target?.settled !== true);
+  const unsettled = candidates.find(({ target }) => target?.settled !== true && !target?.pendingSet);
   if (unsettled) return wait(`Kubernetes to observe the new pod template of ${unsettled.name}`);
   // Replacing a pod that is not running is harmless. This lets a spec change fix a nonexistent image.
   const stuck = candidates.find(
@@ -71,6 +71,7 @@ function decideNext(
       one.pod?.terminating === false &&
       (one.pod.trouble !== undefined || one.pod.neverStarted === true) &&
       one.member === undefined &&
+      !one.target?.pendingSet &&
       findRestartBlocker(one) === undefined,
   );
   if (stuck) return restart(stuck);

@@ -1,7 +1,7 @@
 /** Tests through full reconciles that a mistake never removes a healthy pod, and that a revert recovers. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import type { KubeObject, Pod } from "../../../lib/kube/objects";
+import type { KubeObject, Pod, StatefulSet } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
@@ -48,7 +48,25 @@ class ScheduledCluster extends OperationTestHarness {
   /** Containers that are not listed exit successfully. */
   async finishTrial(states: Record<string, object> = {}, runs = 2): Promise<void> {
     expect(this.trials()).toHaveLength(1);
-    const { metadata, spec } = this.trials()[0];
+    await this.finishPod(this.trials()[0], states, runs);
+  }
+
+  findPod = (name: string) => this.kube.find<Pod>(`Pod retail/${name}`);
+
+  /** Returns the pod that Kubernetes creates after the controller has seen the instance without one. */
+  async evict(instance: string): Promise<Pod> {
+    this.kube.objects.delete(`Pod retail/${instance}-0`);
+    this.agents.members.delete(instance);
+    await this.run();
+    this.restartController();
+    this.syncStatefulSets();
+    await this.patchPod(`${instance}-0`, { status: { phase: "Pending", conditions: [] } });
+    await this.run();
+    await this.run();
+    return this.findPod(`${instance}-0`)!;
+  }
+
+  async finishPod({ metadata, spec }: Pod, states: Record<string, object> = {}, runs = 2): Promise<void> {
     const containerStatuses = spec?.containers.map(({ name, image }) => ({
       name,
       image,
@@ -194,6 +212,77 @@ test("the switchover that applies readOnly needs no viable replacement", async (
   expect(shop.agents.asked).toContain("transfer shop-0");
 });
 
+describe("a pod that is evicted while a faulty change is held", () => {
+  const MISSING_SECRET = { pod: { env: fromSecret("late", "token") } };
+  const maintenance = { windows: [{ schedule: "0 3 * * *", duration: "2h" }], restarts: "window" } as const;
+
+  test.each<[string, number, MySQLClusterSpec]>([
+    ["the only instance", 1, {}],
+    ["an instance whose turn has not come", 3, {}],
+    ["an instance that waits for the maintenance window", 1, { maintenance }],
+  ])("returns with its previous settings: %s", async (_, instances, more) => {
+    const shop = await start(instances, more);
+    const before = shop.findPod("shop-0-0")?.spec?.containers;
+    await shop.change(MISSING_SECRET);
+    shop.expectHeld("Secret late does not exist");
+    expect((await shop.evict("shop-0")).spec?.containers).toEqual(before);
+    await shop.advance();
+    shop.expectHeld("Secret late does not exist");
+    await shop.expectRevertToRecover();
+    expect(JSON.stringify(shop.kube.all("StatefulSet"))).not.toContain("template-held");
+  });
+
+  test("returns with its previous image", async () => {
+    const shop = await start();
+    await shop.change({ image: "typo:9.7" });
+    await shop.finishTrial({ mysql: PULL_FAILURE });
+    expect((await shop.evict("shop-0")).spec?.containers[0]?.image).not.toBe("typo:9.7");
+    expect(shop.restarted()).toEqual([]);
+  });
+
+  test("gets a buffer pool that fits its previous memory", async () => {
+    const shop = await start();
+    const readFiles = () =>
+      shop.kube.find<KubeObject & { data: object }>("ConfigMap retail/shop-config")!.data;
+    const before = readFiles();
+    await shop.change(memory("200Gi"));
+    expect(readFiles()).toEqual(before);
+    await shop.change(memory("8Gi"));
+    expect(readFiles()).not.toEqual(before);
+  });
+
+  test("is restarted by a revert of the static options that it started with", async () => {
+    const shop = await start();
+    await shop.change({ ...MISSING_SECRET, config: { innodb_page_cleaners: 2 } });
+    await shop.evict("shop-0");
+    await shop.change({ update: { preflight: "none" } });
+    expect(shop.restarted()).toEqual(["shop-0"]);
+  });
+
+  test("gets the new settings once they are viable, even if it cannot start with the previous ones", async () => {
+    const shop = await start();
+    await shop.change(MISSING_SECRET);
+    await shop.evict("shop-0");
+    shop.add("Secret", "late", { data: { token: "eA==" } });
+    await shop.run();
+    await shop.run();
+    expect(shop.restarted()).toEqual(["shop-0"]);
+  });
+});
+
+/** Simulates a webhook that redirects the images of workloads, but not those of bare pods, to a mirror. */
+function installImageMirror({ kube }: Pick<ScheduledCluster, "kube">): void {
+  const mutate = <T extends KubeObject>(object: T): T => {
+    const copy = structuredClone(object);
+    for (const container of (copy as StatefulSet).spec?.template?.spec?.containers ?? [])
+      container.image = `mirror/${container.image}`;
+    return copy;
+  };
+  const apply = kube.apply.bind(kube);
+  kube.apply = (object) => apply(mutate(object));
+  kube.dryRunCreate = (object) => Promise.resolve(mutate(object));
+}
+
 describe("scheduling", () => {
   test("checks the pods of a read pool", async () => {
     const shop = await start(1, { readReplicas: [{ name: "reports" }] });
@@ -212,7 +301,7 @@ describe("scheduling", () => {
     await shop.change({ pod: { antiAffinity: "required" } });
     shop.expectHeld("required anti-affinity");
     shop.kube.put(buildNode("b"));
-    await shop.advance(1);
+    await shop.advance(2);
     expect(shop.restarted()).toEqual(["shop-2"]);
   });
 
@@ -292,6 +381,56 @@ describe("the trial pod", () => {
     expect(shop.restarted()).toEqual(["shop-0"]);
   });
 
+  test("is repeated after a failure, while Stalled stays unchanged", async () => {
+    const shop = await start();
+    const failure = { mysql: { terminated: { exitCode: 128, message: "runtime timed out" } } };
+    const waitForRetry = async (previous: string): Promise<Pod> => {
+      const creationTimestamp = new Date(shop.nowMs - 300_000).toISOString();
+      await shop.patchPod(previous, { metadata: { creationTimestamp } });
+      for (let run = 0; run < 3; run++) {
+        await shop.advance(1);
+        shop.expectHeld("runtime timed out");
+      }
+      const retry = shop.findPod("shop-0-0-preflight-retry")!;
+      expect(retry.status).toBeUndefined();
+      return retry;
+    };
+    await shop.change({ image: "mysql:9.7" });
+    await shop.finishTrial(failure);
+    await shop.finishPod(await waitForRetry("shop-0-0-preflight"), failure);
+    await shop.finishPod(await waitForRetry("shop-0-0-preflight-retry"));
+    expect(shop.restarted()).toEqual(["shop-0"]);
+  });
+
+  test("has the user's annotations, except those for containers that it lacks", async () => {
+    const shop = await start();
+    const annotations = {
+      "sidecar.istio.io/inject": "false",
+      "container.apparmor.security.beta.kubernetes.io/ship": "runtime/default",
+    };
+    await shop.change({ pod: { annotations, sidecars: [{ name: "ship", image: "ship" }] } });
+    const keys = Object.keys(shop.trials()[0].metadata.annotations ?? {});
+    expect(keys.filter((key) => key in annotations)).toEqual(["sidecar.istio.io/inject"]);
+  });
+
+  test("runs without the user's annotations if a webhook rejects it for them", async () => {
+    const shop = await start();
+    const create = shop.kube.create.bind(shop.kube);
+    shop.kube.create = (object) =>
+      object.metadata.annotations?.["inject"] === undefined
+        ? create(object)
+        : Promise.reject(new KubeError(400, "create Pod", "the injector needs a token"));
+    await shop.change({ image: "typo:9.7", pod: { annotations: { inject: "true" } } });
+    expect([shop.restarted(), shop.trials().length]).toEqual([[], 1]);
+  });
+
+  test("uses the image that a webhook gives the StatefulSet", async () => {
+    const shop = await start();
+    installImageMirror(shop);
+    await shop.change({ image: "mysql:9.7" });
+    expect(shop.trials()[0].spec?.containers[0]?.image).toBe("mirror/mysql:9.7");
+  });
+
   test("detects an image without mysqld", async () => {
     const shop = await start();
     await shop.change({ image: "nginx:1" });
@@ -331,6 +470,15 @@ describe("operations", () => {
     await shop.advance();
     expect(shop.status("op").result).toMatch(/typo:9.7.5 cannot be pulled.*Reverted/);
     expect([shop.restarted(), shop.cluster().spec.image]).toEqual([[], undefined]);
+  });
+
+  test("reconfigure waits for an obstacle that its options did not cause", async () => {
+    const shop = await start(3, { pod: { env: fromSecret("deleted", "token") } });
+    const config = { innodb_page_cleaners: 2 };
+    shop.createOperation("op", { type: "reconfigure", reconfigure: { config } });
+    await shop.advance();
+    expect([shop.status("op").phase, shop.cluster().spec.config]).toEqual(["Running", config]);
+    expect(shop.getProgressMessage("op")).toContain("Secret deleted does not exist");
   });
 
   test("reconfigure reverts a static option that mysqld rejects, without a restart", async () => {
@@ -425,4 +573,16 @@ test("the archiver keeps its pod until a node matches the new selector", async (
   shop.kube.put(buildNode("b"));
   await shop.run();
   expect(getTemplateSpec()?.nodeSelector).toEqual({ [HOST]: "b" });
+});
+
+test("an archiver that only a webhook has changed needs no replacement", async () => {
+  const shop = new ArchiveTestHarness();
+  installImageMirror(shop);
+  shop.kube.put({ ...buildNode("a"), spec: { unschedulable: true } } as KubeObject);
+  await shop.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  await shop.run();
+  shop.startPod();
+  shop.kube.put({ ...shop.pod(), spec: { ...shop.deployment()?.spec?.template.spec, nodeName: "a" } } as Pod);
+  await shop.run();
+  expect(shop.condition("Stalled").status).toBe("False");
 });

@@ -17,7 +17,7 @@ import { parseDurationMs } from "../../../api/kinds/duration";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { RolloutPacing } from "./pacing";
-import { checkReplacement } from "../../core/run/preflight/check";
+import { checkReplacement, getTemplateHold } from "../../core/run/preflight/check";
 import { deleteTrials } from "../../core/run/preflight/trial";
 
 type StepResult = Pick<
@@ -80,7 +80,7 @@ async function restartNext(context: ReconcileContext): Promise<StepResult | unde
     case "nothing":
       return undefined;
     case "wait":
-      return toWaitResult(step);
+      return { ...toWaitResult(step), preflightProblem: step.isWindow && findTemplateProblem(context) };
     case "pause":
       return { waitsFor: step.waitsFor, isPaused: true };
     case "handOver":
@@ -107,12 +107,19 @@ async function restartNext(context: ReconcileContext): Promise<StepResult | unde
   }
 }
 
+/** A mistake is reported when it is made, so that it can be corrected before the window opens. */
+const findTemplateProblem = ({ observed }: ReconcileContext): string | undefined =>
+  [...(observed.templateHolds?.values() ?? [])].find(({ problem }) => problem !== undefined)?.problem;
+
 /** Returns undefined if the pod may be replaced. A failed check does not hold up agent updates. */
 async function runPreflight(
   context: ReconcileContext,
   instance: ObservedInstance,
 ): Promise<StepResult | undefined> {
-  const hold = await checkReplacement(context, instance);
+  // While the template is held, even a failed pod would only return with the same settings.
+  const { pendingSet, restart } = instance.target ?? {};
+  const hold =
+    pendingSet && !restart ? getTemplateHold(context, instance) : await checkReplacement(context, instance);
   return (
     hold && { waitsFor: hold.waitsFor, preflightProblem: hold.problem, isPaused: hold.problem !== undefined }
   );

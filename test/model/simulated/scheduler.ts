@@ -60,8 +60,10 @@ function findNodeMismatch(pod: Pod, node: KubeObject, neighbours: readonly Pod[]
   const { nodeAffinity, podAffinity, podAntiAffinity } = { ...affinity };
   const REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution";
   const labels = node.metadata.labels!;
-  const matchesAffinity = nodeAffinity?.[REQUIRED]?.nodeSelectorTerms.some(({ matchExpressions = [] }) =>
-    matchExpressions.every(({ key, values }) => values?.includes(labels[key] ?? "") ?? key in labels),
+  const matchesAffinity = nodeAffinity?.[REQUIRED]?.nodeSelectorTerms.some(
+    ({ matchExpressions = [], matchFields = [] }) =>
+      matchFields.every(({ values }) => values?.includes(node.metadata.name)) &&
+      matchExpressions.every(({ key, values }) => values?.includes(labels[key] ?? "") ?? key in labels),
   );
   if (!hasLabels(node, nodeSelector) || matchesAffinity === false)
     return "node affinity or selector mismatch";

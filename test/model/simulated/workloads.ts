@@ -14,6 +14,7 @@ export const STORAGE_CLASSES = EXISTING.storageClasses.map((name, index) => ({
   metadata: { name, annotations: { "storageclass.kubernetes.io/is-default-class": String(index === 0) } },
   provisioner: "disks.example.com",
   volumeBindingMode: "WaitForFirstConsumer",
+  reclaimPolicy: "Delete",
   allowVolumeExpansion: index === 0,
 }));
 

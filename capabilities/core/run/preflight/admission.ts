@@ -1,7 +1,8 @@
 /** Asks the API server whether it would admit a replacement pod. */
-import type { V1PodSpec, V1ResourceQuota } from "@kubernetes/client-node";
+import type { V1PodSpec } from "@kubernetes/client-node";
 import { classifyPodRejection, type PodRejection } from "../../../../lib/kube/errors";
-import type { TypedKubeObject } from "../../../../lib/kube/objects";
+import type { KubeObject } from "../../../../lib/kube/objects";
+import { findQuotaShortage, type ResourceQuota } from "../../cluster/resourceQuota";
 import type { ReconcileContext } from "../context";
 import {
   findPendingResize,
@@ -53,7 +54,26 @@ export async function dryRunPod(
   }
 }
 
-export type ResourceQuota = TypedKubeObject<V1ResourceQuota>;
+/**
+ * Returns a StatefulSet or Deployment with the defaults and webhook mutations that it would be stored with. A
+ * rejection may concern only the copy, for example its name, so it is left for the real write to report.
+ */
+export async function dryRunWorkload<T extends KubeObject>(
+  { kube }: Pick<ReconcileContext, "kube">,
+  workload: T,
+): Promise<T> {
+  const { metadata } = workload;
+  try {
+    const admitted = await kube.dryRunCreate({
+      ...workload,
+      metadata: { ...metadata, name: `${metadata.name}-next` },
+    });
+    return { ...admitted, metadata };
+  } catch (error) {
+    if (!classifyPodRejection(error)) throw error;
+    return workload;
+  }
+}
 
 /** Finds a quota that the new pod exceeds even after the old pod has released its share. Pure. */
 export function findExceededQuota(
@@ -63,19 +83,16 @@ export function findExceededQuota(
   // A quota charges for a pending resize, unless the node has declared it infeasible.
   const charged =
     findPendingResize(current)?.reason === "Infeasible" ? getAllocatedSpec(current) : current.spec;
-  for (const quota of quotas.filter((candidate) => isInScope(candidate, next.spec)))
-    for (const [key, hard] of Object.entries(quota.status?.hard ?? {})) {
-      const released = isInScope(quota, charged) ? getCharge(charged, key) : 0n;
-      const available = toNanos(hard) - toNanos(quota.status?.used?.[key]) + released;
-      const needed = getCharge(next.spec, key);
-      if (needed === 0n || needed <= available) continue;
-      return {
-        field: "resources",
-        cause: `the pod needs ${key} ${formatNanos(needed)}, but ResourceQuota ${quota.metadata.name} leaves ${formatNanos(available)}`,
-        remedy: "Raise the quota",
-      };
-    }
-  return undefined;
+  const chargeFor = (spec: V1PodSpec) => (key: string, quota: ResourceQuota) =>
+    isInScope(quota, spec) ? getCharge(spec, key) : 0n;
+  const shortage = findQuotaShortage(quotas, chargeFor(next.spec), chargeFor(charged));
+  if (!shortage) return undefined;
+  const { quota, key, neededNanos, availableNanos } = shortage;
+  return {
+    field: "resources",
+    cause: `the pod needs ${key} ${formatNanos(neededNanos)}, but ResourceQuota ${quota} leaves ${formatNanos(availableNanos)}`,
+    remedy: "Raise the quota",
+  };
 }
 
 function getCharge(spec: V1PodSpec, key: string): bigint {

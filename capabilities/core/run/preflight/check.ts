@@ -3,23 +3,17 @@ import type { V1PodTemplateSpec } from "@kubernetes/client-node";
 import { resourceNames } from "../../../../api/kinds/names";
 import type { StatefulSet } from "../../../../lib/kube/objects";
 import type { ObservedInstance } from "../../cluster/instance";
+import type { ResourceQuota } from "../../cluster/resourceQuota";
 import { listOptionsNeedingRestart } from "../../cluster/startupOptions";
 import type { ReconcileContext } from "../context";
 import { planRollingRestart } from "../restarts";
-import { dryRunPod, findExceededQuota, type ResourceQuota } from "./admission";
+import { dryRunPod, findExceededQuota } from "./admission";
 import type { Mismatch } from "./nodeFit";
 import { findMissingReference } from "./references";
-import type { Obstacle, PodWithSpec, Replacement } from "./replacement";
+import type { Obstacle, PodWithSpec, PreflightHold, Replacement } from "./replacement";
 import { checkScheduling } from "./scheduling";
 import { changesPlacement, changesStartup, runTrial } from "./trial";
 import { buildTrialPod, type OptionChange } from "./trialPod";
-
-/** The running pod must be kept for now. */
-export interface PreflightHold {
-  readonly waitsFor: string;
-  /** The message for the Stalled condition. Absent while the check is still running. */
-  readonly problem?: string;
-}
 
 interface CheckRequest extends Replacement {
   /** A claim that gets a new volume, so that its current location does not restrict the pod. */
@@ -42,12 +36,37 @@ export async function checkReplacement(
 ): Promise<PreflightHold | undefined> {
   const { kube, namespace, cluster } = context;
   const { name } = instance;
-  if (cluster.spec.update.preflight === "none" || !isRunning(instance)) return undefined;
-  const [current, set] = await Promise.all([
-    kube.get<PodWithSpec>({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) }),
-    kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name }),
-  ]);
-  if (!current) return undefined;
+  if (cluster.spec.update.preflight === "none" || !isRunningMysql(instance)) return undefined;
+  if (instance.target?.pendingSet) return getTemplateHold(context, instance);
+  const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
+  return checkStatefulSet(context, instance, { set, replacesVolume });
+}
+
+/** Returns what an instance with a `pendingSet` waits for. Without a hold, the template has just been applied. */
+export const getTemplateHold = ({ observed }: ReconcileContext, { name }: ObservedInstance): PreflightHold =>
+  observed.templateHolds?.get(name) ?? { waitsFor: `Kubernetes to observe the new pod template of ${name}` };
+
+interface StatefulSetCheck {
+  readonly set: StatefulSet | undefined;
+  readonly replacesVolume?: boolean;
+  readonly skipsTrial?: boolean;
+}
+
+/** Checks the pod that `set` would create in place of the instance's current one. */
+export async function checkStatefulSet(
+  context: ReconcileContext,
+  instance: ObservedInstance,
+  { set, replacesVolume = false, skipsTrial = false }: StatefulSetCheck,
+): Promise<PreflightHold | undefined> {
+  const { kube, namespace } = context;
+  const { name } = instance;
+  const current = await kube.get<PodWithSpec>({
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace,
+    name: resourceNames.pod(name),
+  });
+  if (!current) return { waitsFor: `the pod of ${name} to be recreated` };
   if (!set?.spec) return { waitsFor: `StatefulSet ${name} to be created` };
   const pod = instantiate(set.spec.template, current);
   const missing = await findMissingReference(context, pod.spec);
@@ -56,7 +75,7 @@ export async function checkReplacement(
     current,
     next: withClaims(pod, set),
     replacedClaim: replacesVolume ? resourceNames.dataVolume(name) : undefined,
-    skipsTrial: isTemplateProven(context, instance),
+    skipsTrial: skipsTrial || isTemplateProven(context, instance),
     options: findOptionChange(context, instance),
   });
   return toHold(name, result);
@@ -75,7 +94,7 @@ export async function checkRecreation(
   );
 }
 
-const isRunning = ({ pod, member }: ObservedInstance): boolean =>
+export const isRunningMysql = ({ pod, member }: ObservedInstance): boolean =>
   pod?.node !== undefined && !pod.terminating && (member?.ready === true || member?.mysqld === "running");
 
 /** Only the first instance of a rollout needs a trial. After that, the updated instance is the evidence. */
@@ -83,7 +102,9 @@ function isTemplateProven({ members }: ReconcileContext, instance: ObservedInsta
   if (planRollingRestart([instance]).outdated.size === 0) return true;
   return members.all.some(
     (other) =>
-      other.name !== instance.name && isRunning(other) && other.pod?.revision === instance.target?.revision,
+      other.name !== instance.name &&
+      isRunningMysql(other) &&
+      other.pod?.revision === instance.target?.revision,
   );
 }
 
@@ -178,6 +199,7 @@ function toHold(name: string, result: CheckResult): PreflightHold | undefined {
     .replace(/[. ]+$/, "")
     .slice(0, MAX_CAUSE_LENGTH);
   return {
+    field: result.field,
     waitsFor: `a viable replacement for ${name} (${result.field}: ${cause})`,
     problem: `${name} keeps running, because its replacement would not start. ${result.field}: ${cause}. ${result.remedy}, or revert the change.`,
   };

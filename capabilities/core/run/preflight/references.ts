@@ -32,7 +32,8 @@ export async function findMissingReference(
     ...listContainers(spec)
       .flatMap((container) => listEnvReferences(container, spec))
       .filter(({ kind }) => kind !== "Secret" || !createsSecrets),
-    ...(spec.volumes ?? []).flatMap(listVolumeReferences),
+    // The controller creates the ConfigMaps of its own packages when it applies the template.
+    ...(spec.volumes ?? []).filter(({ name }) => name !== "packages").flatMap(listVolumeReferences),
   ];
   for (const { field, kind, name, keys } of references) {
     const object = await kube.get<Referenced>({ apiVersion: "v1", kind, namespace, name });

@@ -21,6 +21,15 @@ export interface Obstacle {
   readonly remedy: string;
 }
 
+/** The running pod must be kept for now. */
+export interface PreflightHold {
+  readonly waitsFor: string;
+  /** The message for the Stalled condition. Absent while the check is still running. */
+  readonly problem?: string;
+  /** The field of the obstacle. */
+  readonly field?: string;
+}
+
 export const listContainers = ({ containers, initContainers = [] }: V1PodSpec): V1Container[] => [
   ...containers,
   ...initContainers,

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { V1Container, V1ContainerStatus, V1PodSpec } from "@kubernetes/client-node";
 import { ANNOTATION, LABEL } from "../../../../api/kinds/labels";
+import { toCanonicalJson } from "../../../../api/kinds/sortedJson";
 import type { Pod } from "../../../../lib/kube/objects";
 import { renderMyCnf, type MyCnfOptions } from "../../cluster/options";
 import { findPodProblem, SCHEDULER_TIMEOUT_MS } from "../../cluster/podProblem";
@@ -38,10 +39,10 @@ export function buildTrialPod({ current, next }: Replacement, options?: OptionCh
   );
   const spec = buildTrialSpec({ current, next }, Object.keys(files));
   const revision = createHash("sha256")
-    .update(JSON.stringify([uid, spec, annotations]))
+    .update(toCanonicalJson([uid, spec, annotations]) ?? "")
     .digest("hex");
   const labels = Object.entries(next.metadata.labels ?? {}).filter(
-    ([key]) => key === LABEL.cluster || !key.startsWith("porpoise.dev/"),
+    ([key]) => key === LABEL.cluster || !isPorpoiseKey(key),
   );
   return {
     apiVersion: "v1",
@@ -50,7 +51,11 @@ export function buildTrialPod({ current, next }: Replacement, options?: OptionCh
       name: `${name}-${TRIAL_COMPONENT}`,
       namespace,
       labels: { ...Object.fromEntries(labels), [LABEL.component]: TRIAL_COMPONENT },
-      annotations: { ...annotations, [ANNOTATION.revision]: revision.slice(0, 10) },
+      annotations: {
+        ...selectUserAnnotations(next, spec),
+        ...annotations,
+        [ANNOTATION.revision]: revision.slice(0, 10),
+      },
       // Kubernetes deletes the trial together with the pod that is being replaced.
       ownerReferences: [{ apiVersion: "v1", kind: "Pod", name, uid, controller: true }],
     },
@@ -58,8 +63,25 @@ export function buildTrialPod({ current, next }: Replacement, options?: OptionCh
   };
 }
 
+const APPARMOR_PREFIX = "container.apparmor.security.beta.kubernetes.io/";
+
+export const isPorpoiseKey = (key: string): boolean => key.startsWith("porpoise.dev/");
+
+/** Policies and injectors read these. Kubernetes rejects an AppArmor profile for a container that is absent. */
+function selectUserAnnotations({ metadata }: PodWithSpec, trial: V1PodSpec): Record<string, string> {
+  const applies = (key: string): boolean =>
+    key.startsWith(APPARMOR_PREFIX)
+      ? trial.containers.some(({ name }) => key === `${APPARMOR_PREFIX}${name}`)
+      : !isPorpoiseKey(key);
+  return Object.fromEntries(Object.entries(metadata.annotations ?? {}).filter(([key]) => applies(key)));
+}
+
+export const buildNodeTerm = (nodeName: string) => ({
+  matchFields: [{ key: "metadata.name", operator: "In", values: [nodeName] }],
+});
+
 function buildTrialSpec({ current, next: { spec } }: Replacement, files: readonly string[]): V1PodSpec {
-  const sameNode = { key: "metadata.name", operator: "In", values: [current.spec.nodeName ?? ""] };
+  const { nodeName } = current.spec;
   const items = files.map((file) => buildAnnotationVolumeItem(file, `porpoise.dev/${file}`));
   return {
     restartPolicy: "Never",
@@ -79,9 +101,8 @@ function buildTrialSpec({ current, next: { spec } }: Replacement, files: readonl
       nodeAffinity: {
         ...spec.affinity?.nodeAffinity,
         // The replacement then finds its images on the node, which shortens the restart.
-        preferredDuringSchedulingIgnoredDuringExecution: [
-          { weight: 100, preference: { matchFields: [sameNode] } },
-        ],
+        preferredDuringSchedulingIgnoredDuringExecution:
+          nodeName === undefined ? [] : [{ weight: 100, preference: buildNodeTerm(nodeName) }],
       },
     },
     containers: listContainers(spec).flatMap((container, index) =>

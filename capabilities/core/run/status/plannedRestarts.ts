@@ -20,8 +20,8 @@ export function getRestartingSince(
   instance: ObservedInstance,
   { cluster, members, observed, now }: RestartFacts,
 ): string | undefined {
-  const { name, wanted } = instance;
-  if (!wanted || isStopRequested(cluster)) return undefined;
+  const { name } = instance;
+  if (!isExpectedBack(instance) || isStopRequested(cluster)) return undefined;
   if (isRestartedNow(instance, observed)) return formatRfc3339(now);
   const { ready, restartingSince } = cluster.status?.members?.find((one) => one.name === name) ?? {};
   if (restartingSince !== undefined) {
@@ -30,6 +30,8 @@ export function getRestartingSince(
   }
   return ready === true && isPodBeingReplaced(instance) ? formatRfc3339(now) : undefined;
 }
+
+const isExpectedBack = ({ wanted, pod }: ObservedInstance): boolean => wanted && !pod?.isStuckTerminating;
 
 const isRestartedNow = ({ name, member }: ObservedInstance, { rollout }: RestartFacts["observed"]): boolean =>
   rollout?.restarted?.name === name && member?.ready === true;

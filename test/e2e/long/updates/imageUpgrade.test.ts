@@ -1,6 +1,6 @@
 /**
  * Upgrades the MySQL image with a MySQLOperation under load. A working image rolls out with the primary last.
- * An image without mysqld restarts one replica twice and is rolled back. Both are in the same series;
+ * An image without mysqld fails its trial pod and is rolled back. Both are in the same series;
  * test/process/long/updates/upgradeRollback.test.ts covers rollback across series.
  */
 import { describe, expect } from "vitest";
@@ -42,7 +42,7 @@ const upgrade = (name: string, image: string): Promise<string> =>
   applyManifests(buildOperationManifest(name, { type: "upgrade", upgrade: { version: "9.7.4", image } }));
 
 describe("a MySQL image upgrade under load", () => {
-  clusterTest("rolls out a working image, and rolls back a broken one after the first replica", () =>
+  clusterTest("rolls out a working image, and rolls back a broken one without a restart", () =>
     runUnderWriteLoad(LIGHT_WRITE_LOAD, async (writers) => {
       const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
       const planned = Date.now();
@@ -74,12 +74,12 @@ describe("a MySQL image upgrade under load", () => {
         },
       );
       expect(ended.result).toMatch(
-        /^shop-\d failed to start: .*\. Reverted spec\.version to 9\.7\.4 and spec\.image to .*:next\.$/,
+        /^shop-\d keeps running, .*mysqld does not run in image .*\. Reverted spec\.version to 9\.7\.4 and spec\.image to .*:next\.$/,
       );
       await ensureHealthyCluster();
       checkWriteGap("upgrade to an image without mysqld", writers, broken);
       const after = await uids();
-      expect(all.filter((name) => before.get(name) !== after.get(name))).toHaveLength(1);
+      expect(all.filter((name) => before.get(name) !== after.get(name))).toEqual([]);
       expect(getPrimaryAndTerm(await ensureHealthyCluster()).primary).toBe(leader);
       expect((await readCluster(SHOP_CLUSTER))?.spec.image).toBe(image);
 

@@ -1,0 +1,28 @@
+/**
+ * Chooses the cluster ID in the proxies' pod template. A proxy follows its cluster to any later ID, so a new ID in
+ * the template only prevents a starting proxy from trusting a primary of the former one. Such a primary can
+ * survive a quorum recovery, but not an in-place restore, which therefore needs no new pods. Pure.
+ */
+import { ANNOTATION } from "../../../api/kinds/labels";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ProxyDeployment } from "../../core/run/proxies";
+
+export function chooseProxyClusterId(
+  { clusterId, formerClusterIds, observed }: ReconcileContext,
+  stored: ProxyDeployment | undefined,
+): string {
+  if (!stored) return clusterId;
+  const restoredIds = [
+    observed.exchange?.clusterId,
+    stored.metadata.annotations?.[ANNOTATION.restoredClusterId],
+  ];
+  if (!restoredIds.includes(clusterId)) return clusterId;
+  const config = stored.spec?.template.metadata?.annotations?.[ANNOTATION.job] ?? "";
+  return formerClusterIds.find((id) => config.includes(id)) ?? clusterId;
+}
+
+/** Makes the choice outlast the MySQLRestore. */
+export function withRestoredClusterId(deployment: ProxyDeployment, clusterId: string): ProxyDeployment {
+  const annotations = { ...deployment.metadata.annotations, [ANNOTATION.restoredClusterId]: clusterId };
+  return { ...deployment, metadata: { ...deployment.metadata, annotations } };
+}

@@ -1,0 +1,34 @@
+/** Selects the StatefulSets that updates/rollout/templates.ts applies after their preflight checks. */
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { toObjectRef, type StatefulSet } from "../../../lib/kube/objects";
+import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
+import { isTemplateHeld } from "../../core/cluster/heldTemplate";
+import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
+import type { ReconcileContext } from "../../core/run/context";
+
+const getRevision = ({ spec }: StatefulSet): string | undefined =>
+  spec?.template.metadata?.annotations?.[ANNOTATION.revision];
+
+/** A template that the pod already matches needs no check. Pure. */
+export function needsTemplateCheck(
+  cluster: DefaultedCluster,
+  { stored, wanted }: StatefulSetUpdate,
+  observePod: () => ObservedInstance["pod"],
+): boolean {
+  const { preflight, strategy } = cluster.spec.update;
+  if (preflight === "none" || strategy === "onDelete" || isStopRequested(cluster)) return false;
+  if (getRevision(stored) === getRevision(wanted)) return false;
+  const isOwned = stored.metadata.ownerReferences?.some(({ uid }) => uid === cluster.metadata.uid) === true;
+  if (!isOwned || [stored, wanted].some(({ spec }) => spec?.replicas === 0)) return false;
+  const pod = observePod();
+  return pod?.revision !== getRevision(wanted) && (isTemplateHeld(stored) || pod?.node !== undefined);
+}
+
+export async function clearTemplateHolds(
+  { kube }: ReconcileContext,
+  sets: readonly StatefulSet[],
+): Promise<void> {
+  const annotations = { [ANNOTATION.templateHeld]: null };
+  for (const set of sets.filter(isTemplateHeld))
+    await kube.patch(toObjectRef(set), { metadata: { annotations } });
+}
