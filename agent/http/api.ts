@@ -6,7 +6,7 @@ import { getErrorMessage } from "../../lib/errorMessage";
 import { ACCOUNTS_INSPECTION_REQUEST_SCHEMA } from "../../api/wire/accountsInspection";
 import { PASSWORDS_REQUEST_SCHEMA } from "../../api/wire/passwords";
 import { parseWireMessage } from "../../api/wire/schema";
-import { WRITER_ROLE_REQUEST_SCHEMA } from "../../api/wire/site";
+import { TRANSACTION_SKIP_REQUEST_SCHEMA, WRITER_ROLE_REQUEST_SCHEMA } from "../../api/wire/site";
 import { SWITCHOVER_REQUEST_SCHEMA } from "../../api/wire/transfer";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
 import { digestActiveCertificate } from "../../api/plan/activeCertificate";
@@ -135,8 +135,9 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
     membersPort: () => dependencies.mysql.snapshot().membersPort,
     raft: (body, caller) => topology.receiveMessage(body, caller),
     publish: (request) => publisher.writeForPeer(request),
-    async site(body) {
-      const request = parseWireMessage(WRITER_ROLE_REQUEST_SCHEMA, body);
+    async site(body, kind) {
+      const schema = kind === "skip" ? TRANSACTION_SKIP_REQUEST_SCHEMA : WRITER_ROLE_REQUEST_SCHEMA;
+      const request = parseWireMessage(schema, body);
       return typeof request === "string"
         ? { status: 400, reason: request }
         : dependencies.mysql.handleSiteRequest(request).catch(toConflictResponse);

@@ -51,8 +51,8 @@ export interface AgentApi {
   transfer(body: unknown): TransferResult | Promise<TransferResult>;
   /** Handles a message from a peer. Returns undefined if it was accepted. */
   raft(body: unknown, caller: PeerMessageSender): PeerMessageRejection | undefined;
-  /** Runs one step of a switchover between a source cluster and its standby. */
-  site(body: unknown): Promise<WriterRoleResponse | ErrorResponse>;
+  /** Runs one step of a switchover between a source cluster and its standby, or skips a transaction. */
+  site(body: unknown, kind?: "skip"): Promise<WriterRoleResponse | ErrorResponse>;
   publish(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome>;
   recover(body: unknown): Promise<QuorumRecoveryPlan | QuorumRecoveryResult | QuorumRecoveryRejection>;
   restore(body: unknown): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection>;
@@ -162,6 +162,7 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
     else response.status(answer.accepted ? 200 : 409).json(answer);
   });
   app.post("/v1/site", async (request, response) => send(response, await api.site(request.body)));
+  app.post("/v1/skip", async (request, response) => send(response, await api.site(request.body, "skip")));
   app.post("/v1/recover", async (request, response) => send(response, await api.recover(request.body)));
   app.post("/v1/verify", (request, response) => send(response, api.verify(request.body)));
   app.post("/v1/checksum", async (request, response) => {

@@ -12,6 +12,7 @@
  *   POST /v1/recover   Plans or executes a quorum recovery (recovery.ts).
  *   POST /v1/verify    Compares the members' data, using POST /v1/checksum (verification.ts).
  *   POST /v1/site      Moves the writer role between two clusters (site.ts).
+ *   POST /v1/skip      Skips or replaces the transaction that has stopped a migration (site.ts).
  *   POST /v1/restore   Performs a step of an in-place restore on this volume (restore.ts).
  *   PUT  /v1/agent     Replaces the agent's bundle, checked against header x-sha256, while mysqld keeps running.
  *   POST /v1/raft      Delivers a Raft message from a peer (raft.ts). Returns 204.

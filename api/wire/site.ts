@@ -86,7 +86,7 @@ export type SourceClusterIntent = InferMessage<typeof SOURCE_CLUSTER_INTENT_SCHE
 export const PROMOTION_REQUEST_TTL_MS = 15_000;
 
 /** Commits `statements`, or an empty transaction, in place of the transaction that the applier cannot execute. */
-const TRANSACTION_SKIP_REQUEST_SCHEMA = objectSchema({
+export const TRANSACTION_SKIP_REQUEST_SCHEMA = objectSchema({
   do: literal("skip"),
   /** Repeating a request with the same ID returns its progress. */
   id: stringSchema,
@@ -144,9 +144,12 @@ export const WRITER_ROLE_REQUEST_SCHEMA = variant("do", [
   objectSchema({ do: literal("want"), forMs: countSchema }),
   /** Returns the remote cluster's equivalent of the response to `await`. */
   objectSchema({ do: literal("far"), gtids: gtidSetSchema, forMs: countSchema }),
-  TRANSACTION_SKIP_REQUEST_SCHEMA,
 ]);
-export type WriterRoleRequest = InferMessage<typeof WRITER_ROLE_REQUEST_SCHEMA>;
+export type WriterRoleRequest = InferMessage<typeof WRITER_ROLE_REQUEST_SCHEMA> | TransactionSkipRequest;
+
+/** A skip has its own path, so that an agent before 0.4.0 answers 404 and is recognised as too old. */
+export const getSiteRequestPath = (request: WriterRoleRequest): string =>
+  request.do === "skip" ? "/v1/skip" : "/v1/site";
 
 /** The leader's report on replication between the clusters. */
 export const SITE_STATUS_SCHEMA = objectSchema({

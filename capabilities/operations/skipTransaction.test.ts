@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { buildInstanceHostname } from "../../api/kinds/names";
 import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
 import type { TransactionSkipReport, WriterRoleRequest } from "../../api/wire/site";
+import { AgentTooOldError } from "../../lib/agentClient/client";
 import type { KubeObject } from "../../lib/kube/objects";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
@@ -68,6 +69,17 @@ test.each<[TransactionSkipReport, string, string]>([
   await reconcileWith(report);
   expect(harness.status("act")).toMatchObject({ phase, result: expect.stringContaining(result) });
   expect(harness.events(phase).join()).toContain(result);
+});
+
+test("fails with a remedy when the agent is too old", async () => {
+  harness.agents.onSite = () => {
+    throw new AgentTooOldError("too old");
+  };
+  await harness.run();
+  expect(harness.status("act")).toMatchObject({
+    phase: "Failed",
+    result: expect.stringContaining("spec.update.agent: now"),
+  });
 });
 
 test("a cancellation waits for a running replacement and starts none", async () => {

@@ -4,6 +4,7 @@
  */
 import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import type { TransactionSkipReport } from "../../api/wire/site";
+import { AgentTooOldError } from "../../lib/agentClient/client";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { formatCount } from "../../lib/formatCount";
 import { createOwnPrimaryClient } from "../core/run/siteClients";
@@ -71,9 +72,11 @@ export const skipTransactionProcedure: OperationProcedure<object, "poll"> = {
         ? evaluateReport(response.skip, situation)
         : unanswered("this cluster to have a primary");
     } catch (error) {
-      return unanswered(
-        `the primary, whose agent must be 0.4.0 or later, to accept the request: ${getErrorMessage(error)}`,
-      );
+      if (error instanceof AgentTooOldError)
+        return refuse(
+          `${error.message}. Set spec.update.agent: now, and retry when the agent has been updated`,
+        );
+      return unanswered(`the primary to accept the request: ${getErrorMessage(error)}`);
     }
   },
 };

@@ -21,7 +21,7 @@ import type {
 import type { AgentUpdateResponse } from "../../api/wire/agentUpdate";
 import type { SwitchoverRequest, SwitchoverResponse } from "../../api/wire/transfer";
 import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../api/wire/restore";
-import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
+import { getSiteRequestPath, type WriterRoleResponse, type WriterRoleRequest } from "../../api/wire/site";
 import {
   parseAccountsInspection,
   parseAccountsReport,
@@ -351,14 +351,16 @@ export class HttpAgentClient implements AgentClient {
     const payload = JSON.stringify(message);
     const request = {
       method: "POST",
-      path: "/v1/site",
+      path: getSiteRequestPath(message),
       payload,
       timeoutMs: ACTION_TIMEOUT_MS,
       alsoFine: [404],
     };
     const { status, body } = await this.call(address, credentials, request);
     if (status === 404)
-      throw new AgentTooOldError(`the agent on ${address.host} is too old to support replica clusters`);
+      throw new AgentTooOldError(
+        `the agent on ${address.host} is too old to ${message.do === "skip" ? "skip transactions" : "support replica clusters"}`,
+      );
     if (status === 409) throw new Error(parseAgentErrorReason(body) ?? "the agent rejected the request");
     return parseResponse(address, "site", () => parseSiteResponse(body));
   }

@@ -1,6 +1,7 @@
 /**
  * The controller's agent client for a loopback cluster. It sends the real requests to the local processes.
  */
+import { getSiteRequestPath } from "../../../api/wire/site";
 import type { AccountsReport } from "../../../api/wire/accountsReport";
 import type { AgentClient } from "../../../lib/agentClient/client";
 import {
@@ -66,7 +67,12 @@ export function createLoopbackAgentClient(cluster: LoopbackCluster): AgentClient
       return findings;
     },
     async sendSiteCommand({ host }, _credentials, request) {
-      const { status, body } = await findInstance(host).requestAgent("POST", "/v1/site", request, 20_000);
+      const { status, body } = await findInstance(host).requestAgent(
+        "POST",
+        getSiteRequestPath(request),
+        request,
+        20_000,
+      );
       if (status !== 200) throw new Error(body);
       return parseSiteResponse(body);
     },

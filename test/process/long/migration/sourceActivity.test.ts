@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { formatGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { EXTERNAL_SERVER_ID } from "../../../../api/wire/externalServer";
 import type { ExternalLinkSource } from "../../../../api/wire/link";
-import type { WriterRoleRequest } from "../../../../api/wire/site";
+import { getSiteRequestPath, type WriterRoleRequest } from "../../../../api/wire/site";
 import { parseSiteResponse } from "../../../../lib/agentClient/parseResponses";
 import { ExternalCommitTracker } from "../../../../workloads/link/externalCommits";
 import { ExternalBinlogFeed } from "../../../../workloads/link/externalFeed";
@@ -53,7 +53,7 @@ describe.each(ORIGINS)("replication from %s", (origin) => {
   let link: BackupJobProcess;
 
   async function send(request: WriterRoleRequest) {
-    const { status, body } = await primary.requestAgent("POST", "/v1/site", request, 20_000);
+    const { status, body } = await primary.requestAgent("POST", getSiteRequestPath(request), request, 20_000);
     if (status !== 200) throw new Error(body);
     return parseSiteResponse(body);
   }
