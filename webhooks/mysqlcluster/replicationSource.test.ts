@@ -57,7 +57,7 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
     { replicaOf: { ...BY_ADDRESS, tls: { mode: "disabled", verify: "identity" } } },
     undefined,
     [
-      "advice: spec.replicaOf.tls.mode is disabled, so anyone on the network path can read and alter the migrated data. Use it only on a trusted network or through a tunnel.",
+      "advice: spec.replicaOf.tls.mode is disabled, so anyone on the network path can read and alter the migrated data and obtain the password. Use it only on a trusted network or through a tunnel.",
     ],
   ],
   [

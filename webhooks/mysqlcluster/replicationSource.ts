@@ -194,7 +194,7 @@ function validateExternalTls(at: FieldPath, source: ReplicationSourceSpec): Vali
     );
   if (mode === "disabled")
     return [
-      warn("anyone on the network path can read and alter the migrated data"),
+      warn("anyone on the network path can read and alter the migrated data and obtain the password"),
       ...rejectIfSet([...at, "tls"], { caSecretName }, "has no effect when mode is disabled"),
     ];
   return [

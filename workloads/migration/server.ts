@@ -56,6 +56,8 @@ export class ExternalServerSession {
         user,
         password,
         ssl,
+        // Without TLS, caching_sha2_password needs the server's RSA key. Admission warns about the risk.
+        allowPublicKeyRetrieval: ssl === undefined,
         flags: ["-LOCAL_FILES"],
         connectTimeout: CONNECT_TIMEOUT_MS,
       };
