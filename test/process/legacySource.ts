@@ -77,38 +77,34 @@ export function expectLegacySourceReport(
 ): void {
   const matching = (...patterns: RegExp[]): unknown[] =>
     patterns.map((pattern): unknown => expect.stringMatching(pattern));
-  expect
-    .soft(problems)
-    .toEqual(
+  expect(problems).toEqual(
+    matching(
+      /binlog_format is MIXED/,
+      /GRANT LOCK TABLES ON/,
+      /ALTER TABLE `stock`.`items` ENGINE=InnoDB/,
+      /to the Secret as password-api/,
+      /table shop.links .+ Replace MD5\(\) with SHA2/,
+      /error 6125.+restrict_fk_on_non_standard_key/,
+      /procedure shop.best .+ reserved words \(RANK\)/,
+      /view shop.broken .+shop.dropped/,
+      /view shop.digests depends on the rejected table shop.links/,
+      /view shop.loose .+error 1055.+Set sql_mode/,
+      /procedure shop.scramble calls ENCODE\(\), ASTEXT\(\)/,
+    ),
+  );
+  expect(problems.join()).not.toContain("hunter2");
+  expect(warnings).toEqual(
+    expect.arrayContaining(
       matching(
-        /binlog_format is MIXED/,
-        /GRANT LOCK TABLES ON/,
-        /ALTER TABLE `stock`.`items` ENGINE=InnoDB/,
-        /to the Secret as password-api/,
-        /table shop.links .+ Replace MD5\(\) with SHA2/,
-        /error 6125.+restrict_fk_on_non_standard_key/,
-        /procedure shop.best .+ reserved words \(RANK\)/,
-        /view shop.broken .+shop.dropped/,
-        /view shop.digests depends on the rejected table shop.links/,
-        /view shop.loose .+error 1055.+Set sql_mode/,
-        /procedure shop.scramble calls ENCODE\(\), ASTEXT\(\)/,
+        /time zone is SYSTEM.+Europe\/Berlin/,
+        /Set sql_mode: ""/,
+        /not migrated: .*forgotten@%/,
+        /quote them: shop.scores.rank/,
       ),
-    );
-  expect.soft(problems.join()).not.toContain("hunter2");
-  expect
-    .soft(warnings)
-    .toEqual(
-      expect.arrayContaining(
-        matching(
-          /time zone is SYSTEM.+Europe\/Berlin/,
-          /Set sql_mode: ""/,
-          /not migrated: .*forgotten@%/,
-          /quote them: shop.scores.rank/,
-        ),
-      ),
-    );
-  expect.soft(automaticFixes.join()).toContain("shop.nightly gets the time zone Europe/Berlin");
-  expect.soft(automaticFixes.join().includes("renamed to teams_CONSTRAINT_1")).toBe(series !== "5.7");
+    ),
+  );
+  expect(automaticFixes.join()).toContain("shop.nightly gets the time zone Europe/Berlin");
+  expect(automaticFixes.join().includes("renamed to teams_CONSTRAINT_1")).toBe(series !== "5.7");
 }
 
 /** Returns the statements that the problems tell the user to run on the source. */

@@ -20,6 +20,7 @@ import { BinlogStream, getConnectionSocket } from "../backup/archiver/source";
 import { formatMariadbGtid, findMariadbResumePosition } from "../migration/mariadb";
 import { findLastBinlogAnchor, type ExternalBinlogPosition } from "../migration/positions";
 import { ExternalServerSession } from "../migration/server";
+import { readSystemTimeZone } from "../migration/settings";
 import type { LiveBinlogFeedOptions } from "./liveFeed";
 import { MariadbBinlogTranslator, type TranslatedEvent } from "./mariadb";
 import { MigrationEventFilter } from "./migrationFilter";
@@ -63,9 +64,10 @@ export class ExternalBinlogFeed {
     private readonly options: Options,
     private readonly sourceServer: ExternalServerSession,
     private readonly identity: string,
+    systemTimeZone: string,
   ) {
     this.out = options.out;
-    this.filter = new MigrationEventFilter(options.destination, randomUUID());
+    this.filter = new MigrationEventFilter(options.destination, randomUUID(), systemTimeZone);
     if (sourceServer.isMariadb) this.mariadb = new MariadbBinlogTranslator(options.known);
   }
 
@@ -73,7 +75,8 @@ export class ExternalBinlogFeed {
   static async run(options: Options): Promise<never> {
     const sourceServer = await ExternalServerSession.connectToAny(options.outside, QUERY_TIMEOUT_MS);
     try {
-      const feed = new ExternalBinlogFeed(options, sourceServer, await sourceServer.identify());
+      const zone = await readSystemTimeZone(sourceServer, options.destination);
+      const feed = new ExternalBinlogFeed(options, sourceServer, await sourceServer.identify(), zone);
       const dump = await feed.beginDump();
       options.log.filter = feed.filter;
       return await feed.forward(dump).finally(() => {

@@ -16,6 +16,7 @@ import { rewriteDefiner } from "../migration/definer";
 import { buildQueryEvent, readEventHeaderFields, replaceEventTail } from "./events";
 import { ExcludedXaFilter } from "./excludedXa";
 import { decideStatement, isMigratedObject } from "./statementScope";
+import { replaceSystemTimeZone } from "./systemTimeZone";
 
 const INCIDENT_EVENT = 26;
 const FILTERED_EVENT_TYPES: ReadonlySet<number> = new Set([
@@ -42,6 +43,8 @@ export class MigrationEventFilter {
   constructor(
     private readonly destination: MigrationDestination,
     private readonly connectionId: string,
+    /** The cluster's name for the source's SYSTEM time zone. */
+    private readonly systemTimeZone = "SYSTEM",
   ) {}
 
   get lastChange(): MigratedChangeMarker {
@@ -119,9 +122,8 @@ export class MigrationEventFilter {
       ];
     }
     this.noteChange(decision.object);
-    return [
-      replaceEventTail(event, offset, rewriteDefiner(Buffer.from(decision.sql, "latin1"), this.destination)),
-    ];
+    const text = rewriteDefiner(Buffer.from(decision.sql, "latin1"), this.destination);
+    return [replaceSystemTimeZone(replaceEventTail(event, offset, text), this.systemTimeZone)];
   }
 
   private filterTransactionControl(event: Buffer, sql: string): readonly Buffer[] {

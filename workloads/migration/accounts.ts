@@ -18,6 +18,7 @@ import {
 import { computeAccountFingerprint } from "./accountFingerprint";
 import { isMigratedDatabase } from "./databaseFilter";
 import type { ExternalServerSession } from "./server";
+import { ignoreDeniedTable } from "./trial/dialect";
 
 type TextRow = Readonly<Record<string, string>>;
 
@@ -79,9 +80,11 @@ async function describeOmittedAccounts(
   server: ExternalServerSession,
   { users = [] }: MigrationDestination,
 ): Promise<string[]> {
-  const rows = await server.queryTextRows(
-    "SELECT user name, host host, CURRENT_USER() own FROM mysql.user WHERE user NOT IN ('', 'mariadb.sys', 'PUBLIC') ORDER BY 1, 2",
-  );
+  const rows = await server
+    .queryTextRows(
+      "SELECT user name, host host, CURRENT_USER() own FROM mysql.user WHERE user NOT IN ('', 'mariadb.sys', 'PUBLIC') ORDER BY 1, 2",
+    )
+    .catch(ignoreDeniedTable);
   const omitted = rows
     .filter(({ name = "" }) => !isReservedAccount(name))
     .map(({ name, host }) => `${name}@${host}`)

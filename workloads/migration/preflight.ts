@@ -82,11 +82,11 @@ export async function checkMigrationSource(
   server: ExternalServerSession,
   config: PreflightConfig,
 ): Promise<MigrationPreflightResult & { readonly isReadable: boolean }> {
-  const { destination, isOnce } = config;
+  const { destination } = config;
   const facts = await readSourceFacts(server, config);
   const { obstacles, notes } = evaluateMigrationSource(facts, destination);
   if (checkVersion(server.version, destination) !== undefined) return { obstacles, notes, isReadable: false };
-  const settings = compareSettings(await readSourceSettings(server), destination, { isOnce });
+  const settings = compareSettings(await readSourceSettings(server), destination);
   const missing = listMissingPrivileges(facts);
   const isReadable = !missing.includes("SELECT");
   const isPartial = missing.some((privilege) => DEFINITION_PRIVILEGES.includes(privilege));

@@ -17,7 +17,7 @@ import {
 import { quoteQualifiedName, readExternalSchema, type ExternalServerSchema } from "./schema";
 import { fixSchema } from "./schemaFixes";
 import { ExternalServerSession, formatEndpoint, getMysqlErrno } from "./server";
-import { nameTimeZone, readSourceSettings } from "./settings";
+import { readSystemTimeZone } from "./settings";
 import { DefinitionSession, type SchemaObject } from "./trial/definitionSession";
 import { formatRejection, formatSchemaObject } from "./trial/describeFailure";
 import { runSchemaTrial } from "./trial/schemaTrial";
@@ -42,13 +42,13 @@ export async function prepareMigrationTarget(
     const basics = await checkMigrationSource(source, config);
     if (!basics.isReadable) return { report: buildMigrationReport(servers, [basics]) };
     const accounts = await readAccountMigrationPlan(source, config);
-    const { systemOffsets, instants } = await readSourceSettings(source);
+    const systemTimeZone = await readSystemTimeZone(source, destination);
     const schema = await readExternalSchema(source, destination);
     const { objects, fixes } = fixSchema(schema, {
       owner: destination.owner,
       users: accounts.names,
       isOld: source.isMariadb || extractReleaseSeries(source.version) === "5.7",
-      systemTimeZone: nameTimeZone(systemOffsets, instants, ["SYSTEM", destination.timeZone ?? "SYSTEM"]),
+      systemTimeZone,
     });
     const setup = new TargetSetup(own, accounts);
     await setup.createAccountsAndDatabases(schema.databases);

@@ -41,11 +41,22 @@ export async function readSourceSettings(server: ExternalServerSession): Promise
   };
 }
 
+/** Returns the zone that has, in the cluster, the offsets that SYSTEM has on the source. */
+export async function readSystemTimeZone(
+  server: ExternalServerSession,
+  { timeZone = "SYSTEM" }: MigrationDestination,
+): Promise<string> {
+  const { systemOffsets, instants } = await readSourceSettings(server);
+  return systemOffsets.every((offset) => offset === 0)
+    ? "SYSTEM"
+    : nameTimeZone(systemOffsets, instants, [timeZone]);
+}
+
 const formatOffset = (seconds = 0): string =>
   `${seconds < 0 ? "-" : "+"}${new Date(Math.abs(seconds) * 1_000).toISOString().slice(11, 16)}`;
 
 /** Returns the first of `preferred` that has these offsets, or else another such zone. A pod's SYSTEM zone is UTC. */
-export function nameTimeZone(
+function nameTimeZone(
   offsets: readonly number[],
   instants: readonly number[],
   preferred: readonly string[],
@@ -79,7 +90,6 @@ const normaliseSqlMode = (modes: string): string =>
 export function compareSettings(
   source: SourceSettings,
   { timeZone = "SYSTEM", sqlMode = DEFAULT_SQL_MODE }: Pick<MigrationDestination, "timeZone" | "sqlMode">,
-  { isOnce = false } = {},
 ): { readonly notes: readonly string[]; readonly config: Readonly<Record<string, string>> } {
   const notes: string[] = [];
   const config: Record<string, string> = {};
@@ -91,11 +101,6 @@ export function compareSettings(
       `The source's time zone is ${source.timeZone} (now UTC${offset}), but the cluster's is ${timeZone === "SYSTEM" ? "UTC" : timeZone}, so NOW() and TIMESTAMP columns will show different times. Set default_time_zone in spec.config to the source's zone, such as "${zone}".`,
     );
   }
-  // The binary log records only the word SYSTEM, so default_time_zone does not help.
-  if (!isOnce && source.timeZone === "SYSTEM" && source.offsets.some((seconds) => seconds !== 0))
-    notes.push(
-      `Replicated DDL that uses the source's SYSTEM time zone runs in UTC in the cluster. Until the cutover, run SET time_zone='${offset}' in any session that creates an event, or adds or changes a date or time column.`,
-    );
   const sourceModes = normaliseSqlMode(source.sqlMode);
   const clusterModes = normaliseSqlMode(
     sqlMode.toUpperCase().replace(/\w+/g, (mode) => COMBINED_MODES[mode] ?? mode),

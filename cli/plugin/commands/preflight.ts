@@ -76,6 +76,7 @@ async function checkManifest(call: PreflightCall, manifest: MySQLCluster): Promi
   } finally {
     await api
       .delete(toObjectRef(cluster))
+      .then(() => call.output.printNotice(`Deleted the temporary cluster ${cluster.metadata.name}.`))
       .catch((error: unknown) =>
         call.output.printNotice(
           `${toCliError(error).message}. To remove the temporary cluster, run: ${formatKubectlDelete(cluster.kind, cluster.metadata)}`,

@@ -17,6 +17,14 @@ const UNKNOWN_FUNCTION: ReadonlySet<number | undefined> = new Set([1046, 1305, 1
 /** A function that is part of the grammar is a syntax error with any other number of arguments. */
 const ARGUMENT_LISTS = ["", "0", "0, 0", "0, 0, 0"];
 
+const TABLE_ACCESS_DENIED = 1142;
+
+/** Treats a table as empty if it cannot be read, as after a partial revoke on the `mysql` database. */
+export function ignoreDeniedTable(error: unknown): readonly never[] {
+  if (getMysqlErrno(error) !== TABLE_ACCESS_DENIED) throw error;
+  return [];
+}
+
 /** Returns the error number, if any. The statement is never executed. */
 async function tryPreparing(query: DialectQuery, statement: string): Promise<number | undefined> {
   try {
@@ -47,7 +55,9 @@ export async function findMissingFunctions(
   { source, target }: DialectServers,
 ): Promise<ReadonlySet<string>> {
   // Preparing a call of a loadable function would run third-party code with arguments that it may not expect.
-  const loadable = await source("SELECT UPPER(CONVERT(name USING utf8mb4)) name FROM mysql.func");
+  const loadable = await source("SELECT UPPER(CONVERT(name USING utf8mb4)) name FROM mysql.func").catch(
+    ignoreDeniedTable,
+  );
   const missing = new Set<string>();
   for (const name of names) {
     if (await hasFunction(target, name)) continue;

@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dump, load } from "js-yaml";
-import type { RowDataPacket } from "mysql2/promise";
+import type { Connection, RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { MySQLCluster } from "../../../../api/kinds/mysqlcluster";
 import { SANDBOX_NETWORK } from "../../../../sandbox/config";
@@ -26,7 +26,6 @@ import {
   LEGACY_SOURCE_QUERIES,
   startLegacySource,
 } from "../../../process/legacySource";
-import { queryPrimary } from "../../backups";
 import { E2E_NAMESPACE } from "../../sharedCluster";
 
 const MANUAL = readFileSync(join(__dirname, "../../../../docs/migration.md"), "utf8");
@@ -53,7 +52,7 @@ beforeAll(async () => {
   pluginDirectory = await buildKubectlPlugin();
 }, LIMIT_MS);
 
-describe.each([
+describe.concurrent.each([
   { series: "5.7", port: 29_657 },
   { series: "mariadb", port: 29_658 },
 ])("a legacy $series server", ({ series, port }) => {
@@ -186,14 +185,34 @@ describe.each([
     expect(error).toBeUndefined();
   }
 
-  async function expectSameData(): Promise<void> {
-    const ids = await queryPrimary(ref, "SELECT id FROM shop.orders WHERE id > 0 ORDER BY id");
+  async function replaceIncompatibleDdl(): Promise<void> {
+    await source.run(["ALTER TABLE shop.teams ADD rank INT"]);
+    let gtid: string | undefined;
+    const isStalled = async (): Promise<boolean> => {
+      await sleep(1_000);
+      const stalled = (await readCluster(ref))?.status?.conditions?.find(({ type }) => type === "Stalled");
+      gtid = /transaction (\S+) failed/.exec(stalled?.message ?? "")?.[1];
+      return gtid !== undefined;
+    };
+    await waitUntil("the failed transaction to be reported", isStalled, 90_000);
+    await shell(
+      `kubectl porpoise skip shop ${gtid} --replace-with='ALTER TABLE shop.teams ADD \`rank\` INT'`,
+    );
+  }
+
+  async function connectToCluster(account: object): Promise<Connection> {
+    const login = { ...(await readApplicationCredentials(ref)), database: "shop", ...account };
+    return connectWithCredentials(login, (await readInstancePods(ref))[0]?.ip ?? "", 10_000);
+  }
+
+  async function expectSameData(cluster: Connection): Promise<void> {
+    const [ids] = await cluster.query<RowDataPacket[]>("SELECT id FROM shop.orders WHERE id > 0 ORDER BY id");
     expect(ids.map(({ id }) => Number(id))).toEqual(acknowledged.sort((a, b) => a - b));
     console.log(`${series}: ${ids.length} acknowledged rows`);
     const old = await source.connect();
     try {
       for (const sql of LEGACY_SOURCE_QUERIES)
-        expect.soft(await queryPrimary(ref, sql), sql).toEqual((await old.query(sql))[0]);
+        expect((await cluster.query(sql))[0], sql).toEqual((await old.query(sql))[0]);
     } finally {
       old.destroy();
     }
@@ -207,22 +226,22 @@ describe.each([
       await source.run([
         "GRANT SELECT ON other.* TO audit@'%' IDENTIFIED BY 'Audit-1'",
         "ALTER TABLE shop.links ADD note INT",
+        "ALTER TABLE stock.items ADD added DATETIME NOT NULL DEFAULT CURRENT_TIMESTAMP",
+        "ALTER USER reports@'10.%' IDENTIFIED BY 'Reports-2'",
         "DROP VIEW shop.broken",
         "DROP PROCEDURE shop.best",
       ]);
-      expect(await shell(printed(4, "sh"))).toMatch(/The data is identical.+can be promoted/s);
+      await replaceIncompatibleDdl();
+      expect(await shell(printed(4, "sh"))).toMatch(
+        /The data is identical.+can be promoted.+password of account reports@10.% changed/s,
+      );
       const setReadOnly = series === "mariadb" ? printed(5, "sql").replace("super_", "") : printed(5, "sql");
       await Promise.all([shell(printed(5, "sh")), source.run([setReadOnly])]);
       expect(await writers).toMatchObject([{ errno: READ_ONLY_ERROR }, { errno: READ_ONLY_ERROR }]);
-      await expectSameData();
+      const owner = await connectToCluster({});
+      await expectSameData(owner).finally(() => owner.destroy());
 
-      const login = {
-        ...(await readApplicationCredentials(ref)),
-        user: "api",
-        password: LEGACY_API_PASSWORD,
-        database: "shop",
-      };
-      const api = await connectWithCredentials(login, (await readInstancePods(ref))[0]?.ip ?? "", 10_000);
+      const api = await connectToCluster({ user: "api", password: LEGACY_API_PASSWORD });
       try {
         await api.query("INSERT INTO orders (id) VALUES (-1)");
         expect((await api.query<RowDataPacket[]>("SELECT stamps FROM orders WHERE id = -1"))[0]).toEqual([

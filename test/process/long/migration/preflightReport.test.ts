@@ -78,7 +78,7 @@ describe.each(["5.7", "mariadb"])("a legacy %s server", (series) => {
       });
       const { report, error, log } = await runJob(config);
       expectLegacySourceReport(report, series);
-      expect.soft(error).toMatch(/^found 11 problems/);
+      expect(error).toMatch(/^found 11 problems/);
       expect(log).not.toContain("copied and verified");
       expect(listLeftoverFiles(config.data)).toEqual([]);
 
@@ -112,6 +112,8 @@ test(
     const { source, config } = await setUp((place) => ExternalTestServer.start("8.0", place), scope);
     await source.run([
       "GRANT LOCK TABLES ON *.* TO mover",
+      "SET GLOBAL partial_revokes=ON",
+      "REVOKE SELECT ON mysql.* FROM mover",
       "CREATE DATABASE shop",
       "USE shop",
       "CREATE TABLE checked (a CHAR(9) PRIMARY KEY, CHECK (SHA1(a) <> ''))",
