@@ -1,6 +1,8 @@
 /** A MySQL 5.7 or MariaDB server without TLS that has every kind of problem that the preflight check reports. */
+import type { Connection, RowDataPacket } from "mysql2/promise";
 import { expect } from "vitest";
 import type { MigrationReport } from "../../api/wire/migrationReport";
+import { sleep } from "../kit/waits";
 import { ExternalTestServer } from "./externalServer";
 
 export const LEGACY_API_PASSWORD = "Api-old-1";
@@ -42,6 +44,8 @@ const SCHEMA = [
   `CREATE USER api IDENTIFIED BY '${LEGACY_API_PASSWORD}'`,
   "GRANT ALL ON shop.* TO api",
   "CREATE USER forgotten IDENTIFIED BY 'Forgotten-1'",
+  "CREATE USER clerk@localhost",
+  "GRANT INSERT ON shop.* TO clerk@localhost",
   "SET NAMES latin1",
   "CREATE FUNCTION greeting() RETURNS VARCHAR(9) CHARACTER SET utf8mb4 DETERMINISTIC RETURN 'Grüße'",
 ];
@@ -112,7 +116,7 @@ export const extractSourceFixes = (problems: readonly string[]): string[] =>
   problems.flatMap((problem) => problem.match(/(SET GLOBAL|GRANT|ALTER TABLE) [^;]+(?=;)/g) ?? []);
 
 /** Queries whose results must be the same on the source and in the migrated cluster. */
-export const LEGACY_SOURCE_QUERIES = [
+const LEGACY_SOURCE_QUERIES = [
   "SELECT COUNT(*) n, CONCAT(SUM(CRC32(CONCAT_WS(',', id, placed, stamps)))) checksum FROM shop.orders",
   "SELECT id, team, `rank`, CONCAT(day) day FROM shop.scores",
   "SELECT * FROM shop.teams ORDER BY id",
@@ -122,3 +126,62 @@ export const LEGACY_SOURCE_QUERIES = [
   "SELECT trigger_name name FROM information_schema.triggers WHERE event_object_table = 'orders'",
   "SELECT CONCAT(CONVERT_TZ(starts, time_zone, '+00:00')) utc FROM information_schema.events WHERE event_schema = 'shop'",
 ];
+
+/** Changes to accounts and excluded objects, and DDL whose result depends on the source's time zone. */
+export const LEGACY_SOURCE_CHANGES = [
+  "GRANT SELECT ON other.* TO audit@'%' IDENTIFIED BY 'Audit-1'",
+  "ALTER TABLE shop.links ADD note INT",
+  "DROP VIEW shop.broken",
+  "DROP PROCEDURE shop.best",
+  "ALTER TABLE stock.items ADD added DATETIME NOT NULL DEFAULT CURRENT_TIMESTAMP",
+];
+
+const READ_ONLY_ERROR = 1290;
+
+/** Two clients that write to a migrated and an excluded table until the source refuses or is closed. */
+export class LegacySourceWriters {
+  private readonly acknowledged: number[] = [];
+  private readonly errors: Promise<unknown[]>;
+  private lastId = 0;
+
+  constructor(private readonly source: ExternalTestServer) {
+    this.errors = Promise.all(
+      [this.write(), this.write()].map((one) => one.catch((error: unknown) => error)),
+    );
+  }
+
+  /** Call this after the cutover. */
+  async expectSameData(cluster: Connection): Promise<void> {
+    expect(await this.errors).toMatchObject([{ errno: READ_ONLY_ERROR }, { errno: READ_ONLY_ERROR }]);
+    const [ids] = await cluster.query<RowDataPacket[]>("SELECT id FROM shop.orders WHERE id > 0 ORDER BY id");
+    expect(ids.map(({ id }) => Number(id))).toEqual(this.acknowledged.sort((a, b) => a - b));
+    expect(ids).not.toEqual([]);
+    const readAll = (connection: Connection) =>
+      Promise.all(LEGACY_SOURCE_QUERIES.map(async (sql) => (await connection.query(sql))[0]));
+    const old = await this.source.connect();
+    expect(await readAll(cluster)).toEqual(await readAll(old).finally(() => old.destroy()));
+  }
+
+  /** Reconnects for every row, and so adopts a changed binlog_format. */
+  private async write(): Promise<never> {
+    for (; ; await sleep(250)) {
+      const id = ++this.lastId;
+      const connection = await this.source.connect("clerk");
+      try {
+        await connection.query("INSERT INTO shop.orders (id) VALUES (?)", [id]);
+        this.acknowledged.push(id);
+        await connection.query("INSERT INTO shop.links (id, url) VALUES (?, 'x')", [id]);
+      } finally {
+        connection.destroy();
+      }
+    }
+  }
+}
+
+/** Checks that the cluster accepts writes, runs triggers and routines, and lacks the excluded table. */
+export async function expectLegacyApplicationWorks(cluster: Connection): Promise<void> {
+  await cluster.query("INSERT INTO shop.orders (id) VALUES (-1)");
+  expect((await cluster.query("SELECT stamps FROM shop.orders WHERE id = -1"))[0]).toEqual([{ stamps: 1 }]);
+  await cluster.query("CALL shop.harmless()");
+  await expect(cluster.query("SELECT 1 FROM shop.links")).rejects.toMatchObject({ errno: 1146 });
+}

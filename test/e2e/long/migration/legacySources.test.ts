@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dump, load } from "js-yaml";
-import type { Connection, RowDataPacket } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { MySQLCluster } from "../../../../api/kinds/mysqlcluster";
 import { SANDBOX_NETWORK } from "../../../../sandbox/config";
@@ -23,14 +23,15 @@ import {
   expectLegacySourceReport,
   extractSourceFixes,
   LEGACY_API_PASSWORD,
-  LEGACY_SOURCE_QUERIES,
+  LEGACY_SOURCE_CHANGES,
+  LegacySourceWriters,
+  expectLegacyApplicationWorks,
   startLegacySource,
 } from "../../../process/legacySource";
 import { E2E_NAMESPACE } from "../../sharedCluster";
 
 const MANUAL = readFileSync(join(__dirname, "../../../../docs/migration.md"), "utf8");
 const LIMIT_MS = 400_000;
-const READ_ONLY_ERROR = 1290;
 
 /** Returns the first code block in a language under a numbered step. */
 function printed(step: number, language: string): string {
@@ -59,9 +60,7 @@ describe.concurrent.each([
   const ref = { namespace: `${E2E_NAMESPACE}-from-${series.replace(".", "")}`, name: "shop" };
   let directory: string;
   let source: ExternalTestServer;
-  let writers: Promise<unknown[]>;
-  const acknowledged: number[] = [];
-  let lastId = 0;
+  let writers: LegacySourceWriters;
 
   const tryShell = (script: string): Promise<{ readonly code: number; readonly out: string }> =>
     new Promise((resolve) => {
@@ -84,25 +83,6 @@ describe.concurrent.each([
     return out;
   }
 
-  /** Writes to a migrated and an excluded table until the source refuses, and returns that error. */
-  async function write(): Promise<unknown> {
-    try {
-      for (; ; await sleep(250)) {
-        const id = ++lastId;
-        const connection = await source.connect("clerk");
-        try {
-          await connection.query("INSERT INTO shop.orders (id) VALUES (?)", [id]);
-          acknowledged.push(id);
-          await connection.query("INSERT INTO shop.links (id, url) VALUES (?, 'x')", [id]);
-        } finally {
-          await connection.end();
-        }
-      }
-    } catch (error) {
-      return error;
-    }
-  }
-
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "legacy-"));
     await deleteNamespace(ref.namespace);
@@ -112,12 +92,8 @@ describe.concurrent.each([
       port,
       address: SANDBOX_NETWORK.host,
     });
-    await source.run([
-      "CREATE USER clerk@localhost",
-      "GRANT INSERT ON shop.* TO clerk@localhost",
-      "CREATE USER reports@'10.%' IDENTIFIED BY 'Reports-1'",
-    ]);
-    writers = Promise.all([write(), write()]);
+    await source.run(["CREATE USER reports@'10.%' IDENTIFIED BY 'Reports-1'"]);
+    writers = new LegacySourceWriters(source);
   }, LIMIT_MS);
 
   afterAll(async () => {
@@ -205,53 +181,23 @@ describe.concurrent.each([
     return connectWithCredentials(login, (await readInstancePods(ref))[0]?.ip ?? "", 10_000);
   }
 
-  async function expectSameData(cluster: Connection): Promise<void> {
-    const [ids] = await cluster.query<RowDataPacket[]>("SELECT id FROM shop.orders WHERE id > 0 ORDER BY id");
-    expect(ids.map(({ id }) => Number(id))).toEqual(acknowledged.sort((a, b) => a - b));
-    console.log(`${series}: ${ids.length} acknowledged rows`);
-    const old = await source.connect();
-    try {
-      for (const sql of LEGACY_SOURCE_QUERIES)
-        expect((await cluster.query(sql))[0], sql).toEqual((await old.query(sql))[0]);
-    } finally {
-      old.destroy();
-    }
-  }
-
   test(
     "produces one report, and after its fixes migrates in one attempt with equal checksums",
     async () => {
       await checkAndFix();
       await copyInOneAttempt();
-      await source.run([
-        "GRANT SELECT ON other.* TO audit@'%' IDENTIFIED BY 'Audit-1'",
-        "ALTER TABLE shop.links ADD note INT",
-        "ALTER TABLE stock.items ADD added DATETIME NOT NULL DEFAULT CURRENT_TIMESTAMP",
-        "ALTER USER reports@'10.%' IDENTIFIED BY 'Reports-2'",
-        "DROP VIEW shop.broken",
-        "DROP PROCEDURE shop.best",
-      ]);
+      await source.run([...LEGACY_SOURCE_CHANGES, "ALTER USER reports@'10.%' IDENTIFIED BY 'Reports-2'"]);
       await replaceIncompatibleDdl();
       expect(await shell(printed(4, "sh"))).toMatch(
         /The data is identical.+can be promoted.+password of account reports@10.% changed/s,
       );
       const setReadOnly = series === "mariadb" ? printed(5, "sql").replace("super_", "") : printed(5, "sql");
       await Promise.all([shell(printed(5, "sh")), source.run([setReadOnly])]);
-      expect(await writers).toMatchObject([{ errno: READ_ONLY_ERROR }, { errno: READ_ONLY_ERROR }]);
       const owner = await connectToCluster({});
-      await expectSameData(owner).finally(() => owner.destroy());
+      await writers.expectSameData(owner).finally(() => owner.destroy());
 
       const api = await connectToCluster({ user: "api", password: LEGACY_API_PASSWORD });
-      try {
-        await api.query("INSERT INTO orders (id) VALUES (-1)");
-        expect((await api.query<RowDataPacket[]>("SELECT stamps FROM orders WHERE id = -1"))[0]).toEqual([
-          { stamps: 1 },
-        ]);
-        await api.query("CALL harmless()");
-        await expect(api.query("SELECT 1 FROM links")).rejects.toMatchObject({ errno: 1146 });
-      } finally {
-        api.destroy();
-      }
+      await expectLegacyApplicationWorks(api).finally(() => api.destroy());
       expect(
         await shell("kubectl get mysqlclusters,secrets,services,deployments,jobs -o name"),
       ).not.toContain("shop-check");

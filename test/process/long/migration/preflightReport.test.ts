@@ -3,11 +3,15 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, beforeAll } from "vitest";
-import type { MigrationDestination, MigrationJobConfig } from "../../../../api/wire/externalServer";
+import {
+  EXTERNAL_SERVER_ID,
+  type MigrationDestination,
+  type MigrationJobConfig,
+} from "../../../../api/wire/externalServer";
 import { parseMigrationReportLine } from "../../../../api/wire/migrationReport";
+import type { WriterRoleRequest } from "../../../../api/wire/site";
+import { parseSiteResponse } from "../../../../lib/agentClient/parseResponses";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
-import { runMigrationPreflight } from "../../../../workloads/migration/preflight";
-import { ExternalServerSession } from "../../../../workloads/migration/server";
 import { resolveMysqlClientCommands } from "../../../dumps/clients";
 import {
   listLeftoverFiles,
@@ -15,15 +19,23 @@ import {
   writeMysqldWrapperScript,
 } from "../../../kit/process/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
+import { LoopbackCluster } from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { startReplicationLinkProcess } from "../../../kit/process/siteLink";
+import { waitUntil } from "../../../kit/waits";
 import { ExternalTestServer } from "../../externalServer";
 import {
   expectLegacySourceReport,
   extractSourceFixes,
   LEGACY_API_PASSWORD,
+  LEGACY_SOURCE_CHANGES,
+  LegacySourceWriters,
+  expectLegacyApplicationWorks,
   startLegacySource,
 } from "../../legacySource";
 
 const PORT = 29_655;
+const LINK_PORT = 29_656;
 const LIMIT_MS = 400_000;
 
 beforeAll(() => bundlePodPrograms(), LIMIT_MS);
@@ -69,9 +81,53 @@ async function runJob(config: MigrationJobConfig) {
   return { report, error, log };
 }
 
+/** Returns the application account's connection to the promoted cluster. */
+async function replicateAndCutOver(
+  source: ExternalTestServer,
+  { outside, destination, data, options }: MigrationJobConfig,
+  series: string,
+) {
+  const site = {
+    clusterId: EXTERNAL_SERVER_ID,
+    host: "127.0.0.1",
+    port: LINK_PORT,
+    begins: true,
+    excludedTables: destination.exclude?.tables,
+  };
+  const cluster = await LoopbackCluster.start({
+    members: 1,
+    net: 76,
+    restored: data,
+    config: options,
+    site,
+    ...RELAXED_FAILOVER_TIMING,
+  });
+  onTestFinished(() => cluster.close());
+  const link = startReplicationLinkProcess(cluster, LINK_PORT, { outside, destination });
+  onTestFinished(() => void link.child.kill("SIGKILL"));
+  await source.run(LEGACY_SOURCE_CHANGES);
+  const primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS, ready: 1 });
+  const send = async (request: WriterRoleRequest) =>
+    parseSiteResponse((await primary.requestAgent("POST", "/v1/site", request, 20_000)).body);
+  await waitUntil("the check before the cutover to pass", async () => {
+    expect((await send({ do: "ask", check: true })).outside?.obstacles).toEqual([]);
+    return true;
+  });
+  await source.run([`SET GLOBAL ${series === "5.7" ? "super_" : ""}read_only=ON`]);
+  await waitUntil("a cutover request", () => send({ do: "cutOver", forMs: 120_000 }).then(() => true));
+  await waitUntil("the cluster to accept writes", async () => {
+    const connection = await primary.connect();
+    await connection.query("DELETE FROM shop.area").finally(() => connection.destroy());
+    return true;
+  });
+  const application = await primary.connect();
+  onTestFinished(() => application.destroy());
+  return application;
+}
+
 describe.each(["5.7", "mariadb"])("a legacy %s server", (series) => {
   test(
-    "gets one report before any row is copied, and is copied after the fixes in that report",
+    "gets one report before any row is copied, and migrates under write load after the fixes in that report",
     async () => {
       const { source, config } = await setUp((place) => startLegacySource(series, place), {
         users: ["api@%"],
@@ -90,6 +146,7 @@ describe.each(["5.7", "mariadb"])("a legacy %s server", (series) => {
         options: report.config,
         destination: { ...config.destination, exclude: report.exclude, sqlMode, timeZone },
       };
+      const writers = new LegacySourceWriters(source);
       const second = await runJob(fixed);
       expect(second.error).toBeUndefined();
       expect(second.report.config).toEqual({});
@@ -97,9 +154,9 @@ describe.each(["5.7", "mariadb"])("a legacy %s server", (series) => {
         /password-api|its privileges on shop|matches nothing/,
       );
 
-      const session = await ExternalServerSession.connectToAny(config.outside);
-      onTestFinished(() => session.close());
-      expect((await runMigrationPreflight(session, fixed)).obstacles).toEqual([]);
+      const cluster = await replicateAndCutOver(source, fixed, series);
+      await writers.expectSameData(cluster);
+      await expectLegacyApplicationWorks(cluster);
     },
     LIMIT_MS,
   );
