@@ -20,7 +20,9 @@ export function validateScaleInQuorum({ next, previous }: ClusterAdmissionChange
   if (previous === undefined || status?.quorum === undefined || hasWaiver(next, "quorum-loss")) return [];
   const [before, after] = [listDeclaredVoters(previous), listDeclaredVoters(next)];
   const remaining = before.filter(({ name }) => after.some((one) => one.name === name));
-  if (remaining.length === before.length) return [];
+  // Instances that were added during an outage have not become voters, so that change can be reverted.
+  const joined = status.quorum.alive === 0 ? before.slice(0, status.quorum.voters) : before;
+  if (joined.every((member) => remaining.includes(member))) return [];
   const field = { path: findChangedPath(previous, next), got: `${before.length} -> ${after.length}` };
   const unreachable = listUnreachableVoters(before, status);
   return [

@@ -241,6 +241,12 @@ const rows: Row[] = [
     ],
   },
   {
+    name: "accepts reverting a scale-out that was applied during an outage",
+    previous: { ...withUnreachableMembers({ instances: 1 }, "shop-0"), spec: { instances: 2, witness: {} } },
+    next: buildShopCluster({ instances: 1 }),
+    says: [],
+  },
+  {
     name: "rejects a stop that would lose deleted volumes",
     previous: withDeletedVolumes("shop-0", "shop-2"),
     next: buildShopCluster({ stopped: true }),

@@ -46,6 +46,14 @@ async function elect(voters: readonly string[], record: Partial<FailoverRecord>)
   await w.run();
 }
 
+test("instances that are added while no member responds do not count as voters", async () => {
+  await createSingleInstance();
+  w.agents.members.delete("shop-0");
+  w.applySpec({ instances: 3 });
+  await w.run();
+  expect(status().quorum).toEqual({ voters: 1, needed: 1, alive: 0 });
+});
+
 describe("a planned restart", () => {
   test("of the only instance is progress until it serves again, even across a controller restart", async () => {
     await createSingleInstance();

@@ -2,7 +2,7 @@
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { toObjectRef, type StatefulSet } from "../../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
-import { isTemplateHeld } from "../../core/cluster/heldTemplate";
+import { isRestartingWithTemplate, isTemplateHeld } from "../../core/cluster/heldTemplate";
 import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
 import type { ReconcileContext } from "../../core/run/context";
 
@@ -21,7 +21,11 @@ export function needsTemplateCheck(
   const isOwned = stored.metadata.ownerReferences?.some(({ uid }) => uid === cluster.metadata.uid) === true;
   if (!isOwned || [stored, wanted].some(({ spec }) => spec?.replicas === 0)) return false;
   const pod = observePod();
-  return pod?.revision !== getRevision(wanted) && (isTemplateHeld(stored) || pod?.node !== undefined);
+  if (pod?.revision === getRevision(wanted)) return false;
+  const { name } = stored.metadata;
+  return (
+    isTemplateHeld(stored) || pod?.node !== undefined || isRestartingWithTemplate(cluster, { name, pod })
+  );
 }
 
 export async function clearTemplateHolds(

@@ -212,6 +212,19 @@ test("the switchover that applies readOnly needs no viable replacement", async (
   expect(shop.agents.asked).toContain("transfer shop-0");
 });
 
+test("a faulty change that arrives during a restart does not reach the new pod", async () => {
+  const shop = await start();
+  const env = fromSecret("keys", "token");
+  shop.applySpec({ ...shop.base, pod: { env } });
+  for (let run = 0; run < 6 && shop.restarted().length === 0; run++) await shop.advance(1);
+  expect(shop.restarted()).toEqual(["shop-0"]);
+  shop.applySpec({ ...shop.base, pod: { env: fromSecret("late", "token") } });
+  expect((await shop.evict("shop-0")).spec?.containers[0]?.env).toEqual(expect.arrayContaining(env));
+  await shop.advance();
+  expect(shop.restarted()).toEqual(["shop-0"]);
+  expect(shop.condition("Stalled").message).toContain("Secret late does not exist");
+});
+
 describe("a pod that is evicted while a faulty change is held", () => {
   const MISSING_SECRET = { pod: { env: fromSecret("late", "token") } };
   const maintenance = { windows: [{ schedule: "0 3 * * *", duration: "2h" }], restarts: "window" } as const;

@@ -6,7 +6,7 @@ import { ANNOTATION } from "../../../api/kinds/labels";
 import { sortInRestartOrder } from "../../../api/plan/rollout";
 import { containsDesiredFields } from "../../../lib/kube/apply";
 import { toObjectRef } from "../../../lib/kube/objects";
-import { isTemplateHeld } from "../../core/cluster/heldTemplate";
+import { isRestartingWithTemplate, isTemplateHeld } from "../../core/cluster/heldTemplate";
 import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
 import { STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/startupOptions";
 import type { ReconcileContext } from "../../core/run/context";
@@ -53,7 +53,7 @@ async function findHold(
   firstResults: FirstResults,
 ): Promise<PreflightHold | undefined> {
   const { name, pod, target: { revision, blockedBy } = {} } = instance;
-  if (!hasWorkingTemplate(instance, update)) return undefined;
+  if (!hasWorkingTemplate(context, instance, update)) return undefined;
   if (blockedBy !== undefined) return { waitsFor: blockedBy };
   if (pod?.terminating !== false) return { waitsFor: `the pod of ${name} to be recreated` };
   const skipsTrial = firstResults.has(revision);
@@ -68,8 +68,13 @@ async function findHold(
 }
 
 /** Any other template is replaced without checks, so that a revert always takes effect. */
-function hasWorkingTemplate(instance: ObservedInstance, { stored }: StatefulSetUpdate): boolean {
-  if (isTemplateHeld(stored)) return instance.refused === undefined;
+function hasWorkingTemplate(
+  { cluster }: ReconcileContext,
+  instance: ObservedInstance,
+  { stored }: StatefulSetUpdate,
+): boolean {
+  if (isTemplateHeld(stored) || isRestartingWithTemplate(cluster, instance))
+    return instance.refused === undefined;
   const isOnlyUnreachable = instance.member === undefined && instance.pod?.readySince !== undefined;
   return isRunningMysql(instance) || isOnlyUnreachable;
 }

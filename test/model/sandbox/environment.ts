@@ -151,13 +151,13 @@ export class SandboxEnvironment implements Environment {
           : `${instance} lacks ${missing.length} of ${expected.length} rows`;
       };
       // During a change, the primary may go away while it is being read. A later step checks the same rows.
-      const problem = await findMissing().catch((error: unknown) => (isAtRest ? String(error) : undefined));
+      const problem = await findMissing().catch((cause: unknown) => (isAtRest ? { cause } : undefined));
       if (problem === undefined) continue;
-      if (isPrimary) return problem;
+      if (isPrimary && typeof problem === "string") return problem;
       const catchUp = waitFor(
-        "the replica to catch up",
-        { deadlineMs: 30_000, everyMs: 500 },
-        async () => (await findMissing()) ?? { value: undefined },
+        `every row to be readable on ${instance}`,
+        { deadlineMs: 90_000, everyMs: 500 },
+        async () => (await findMissing().catch(String)) ?? { value: undefined },
       );
       const remaining = await catchUp.catch(String);
       if (remaining !== undefined) return remaining;

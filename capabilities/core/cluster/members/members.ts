@@ -61,14 +61,15 @@ export interface ClusterMembers {
 
 /** `instances` includes those that are no longer in the spec. */
 export function buildClusterMembers(
-  cluster: Pick<DefaultedCluster, "spec">,
+  cluster: Pick<DefaultedCluster, "spec" | "status">,
   instances: readonly ObservedInstance[],
 ): ClusterMembers {
   const all = instances.filter(({ wanted }) => wanted);
   const answers = instances.flatMap(({ member }) => member ?? []);
   const writers = listWritablePrimaries(answers).slice(0, 1);
   const [leader] = writers;
-  const { quorum, missing } = countVoters(all, answers);
+  const lastVoterCount = cluster.status?.term ? cluster.status.quorum?.voters : undefined;
+  const { quorum, missing } = countVoters(all, answers, lastVoterCount);
   return {
     all,
     ready: all.filter(({ member }) => member?.ready === true),

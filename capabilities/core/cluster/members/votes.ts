@@ -57,14 +57,18 @@ export const hasEmptyRaftState = ({ configuration, term }: MemberStatus): boolea
 /**
  * Uses the newest configuration that any member reports, because a member with an emptied volume responds
  * under its instance name but cannot vote. Before a configuration exists, uses the voters in the spec.
+ * While no member responds, no voter can be added, so `lastVoterCount` is an upper limit.
  */
 export function countVoters(
   wanted: readonly ObservedInstance[],
   answers: readonly MemberStatus[],
+  lastVoterCount?: number,
 ): { readonly quorum: QuorumCount; readonly missing: readonly string[] } {
   const newest = newestConfiguration(answers);
   const present = new Set(answers.flatMap(({ memberId, fenced }) => (fenced ? [] : [memberId])));
-  const voting = wanted.filter(({ kind }) => kind !== "learner");
+  const voting = wanted
+    .filter(({ kind }) => kind !== "learner")
+    .slice(0, answers.length === 0 ? lastVoterCount : undefined);
   const silent = voting.filter(({ member }) => member === undefined || member.fenced).map(({ name }) => name);
   const voters = newest?.voters.length ?? voting.length;
   const missing = newest?.voters.filter((id) => !present.has(id)).map(getInstanceName) ?? silent;
