@@ -87,7 +87,6 @@ beforeAll(async () => {
   });
   await applyManifests([EAST, WEST].flatMap(buildManifests));
   await waitUntilReplicating(WEST, 400_000);
-  await waitForResources(WEST, "is replicated from");
 }, 600_000);
 afterAll(() => Promise.all([EAST, WEST].map(({ namespace }) => deleteNamespace(namespace))), 300_000);
 
@@ -98,6 +97,7 @@ for (const [title, from, to] of [
   clusterTest(
     `${title} passes its check, rejects no login and does not report the former writer as Stalled`,
     async () => {
+      await waitForResources(to, "is replicated from");
       await runPluginCommand(to, "promote", "--check");
       const states = new Set<string | undefined>();
       await expectNoRejectedLogin(to, async () => {
