@@ -19,6 +19,7 @@ const SLOW = { timeoutMs: 600_000 };
 
 const ENGINE_PROPERTIES = `name=capture
 offset.storage.file.filename=offsets
+offset.flush.interval.ms=1000
 schema.history.internal=io.debezium.storage.file.history.FileSchemaHistory
 schema.history.internal.file.filename=schemas
 converter.schemas.enable=false

@@ -7,7 +7,7 @@ import { readSocketBytes } from "../link/readSocketBytes";
 import { GATEWAY_ERRNO, GatewayRefusal, RESPONSE } from "./protocol";
 
 /** Results and binary log events are streamed, so this limits only logins and commands. */
-export const MAX_BUFFERED_PACKET_BYTES = 1024 * 1024;
+const MAX_BUFFERED_PACKET_BYTES = 1024 * 1024;
 /** Detects a peer whose node was lost. */
 const KEEP_ALIVE_MS = 10_000;
 /** The column count, the column definition, an optional EOF packet and the row. */
@@ -57,7 +57,10 @@ export class PacketChannel {
   }
 
   writeRefusal({ reason, message }: GatewayRefusal): Promise<void> {
-    return this.write(buildErrorPacket(GATEWAY_ERRNO[reason], message));
+    const packet = buildErrorPacket(GATEWAY_ERRNO[reason], message);
+    // An error that replaces the greeting has no SQLSTATE.
+    const isGreeting = this.sequence === 0;
+    return this.write(isGreeting ? Buffer.concat([packet.subarray(0, 3), Buffer.from(message)]) : packet);
   }
 
   /**

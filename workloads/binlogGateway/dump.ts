@@ -6,7 +6,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { hasGtid } from "../../api/mysql/gtid";
 import { CommittedGtidPoller } from "../backup/archiver/committedGtidPoller";
 import { waitUntilCommitted, type CommittedGtidSource } from "../link/sender";
-import { getControlEndpoint, type GatewaySession } from "./login";
+import type { GatewaySession } from "./login";
+import { getControlEndpoint } from "./primary";
 import { GatewayRefusal } from "./protocol";
 import { DumpScanner } from "./scanner";
 

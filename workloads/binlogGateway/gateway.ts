@@ -3,22 +3,22 @@
  * could still discard (docs/adr/0059). It stores nothing: when either side disconnects, so does the other.
  */
 import { once } from "node:events";
-import { connect, createServer, type Socket } from "node:net";
+import { createServer, Socket } from "node:net";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { ConnectionClosedError } from "../link/readSocketBytes";
 import { PacketChannel } from "./channel";
 import { forwardDump } from "./dump";
 import { forwardLogin, type GatewaySession } from "./login";
+import { PRIMARY_CONNECT_TIMEOUT_MS, PrimaryWaiter } from "./primary";
 import { classifyCommand, GatewayRefusal } from "./protocol";
 
 /** With the limit on packet sizes, this bounds the gateway's memory. */
 const MAX_SESSIONS = 100;
 /** Beyond this the oldest is closed. Refusing the newest would let idle connections lock consumers out. */
 export const MAX_PENDING_LOGINS = 32;
-const LOGIN_TIMEOUT_MS = 30_000;
-/** A connection to a lost primary gets no answer, whereas the next attempt may reach its successor. */
-const CONNECT_TIMEOUT_MS = 3_000;
+/** This includes the wait for a primary. */
+const LOGIN_TIMEOUT_MS = 40_000;
 
 interface GatewayDependencies {
   readonly signal: AbortSignal;
@@ -31,16 +31,17 @@ export async function runBinlogGateway(
   { signal: shutdown, log }: GatewayDependencies,
 ): Promise<void> {
   const pendingLogins = new Set<Socket>();
+  const waiter = new PrimaryWaiter(config, log);
   const listener = createServer((socket) => {
     const ended = new AbortController();
     const signal = AbortSignal.any([shutdown, ended.signal]);
     socket.on("close", () => ended.abort());
     const clientAddress = (socket.remoteAddress ?? "").replace(/^::ffff:/, "");
     const client = new PacketChannel(socket, signal);
-    const primary = new PacketChannel(connect(config.primary), signal);
+    const primary = new PacketChannel(new Socket(), signal);
     const session = { config, client, clientAddress, primary, signal };
     const logSession = (text: string): void => log(`client ${clientAddress}: ${text}`);
-    void serve(session, trackLogin(pendingLogins, socket), logSession)
+    void serve(session, waiter, trackLogin(pendingLogins, socket), logSession)
       .catch(async (error: unknown) => {
         if (signal.aborted || error instanceof ConnectionClosedError) return;
         logSession(getErrorMessage(error));
@@ -72,10 +73,11 @@ function trackLogin(pending: Set<Socket>, socket: Socket): () => void {
 
 async function serve(
   session: GatewaySession,
+  waiter: PrimaryWaiter,
   onLogin: () => void,
   log: GatewayDependencies["log"],
 ): Promise<void> {
-  const user = await logIn(session);
+  const user = await logIn(session, waiter);
   if (user === undefined) return;
   onLogin();
   const request = await forwardUntilDump(session);
@@ -83,10 +85,14 @@ async function serve(
   await forwardDump(session, request);
 }
 
-async function logIn(session: GatewaySession): Promise<string | undefined> {
+async function logIn(session: GatewaySession, waiter: PrimaryWaiter): Promise<string | undefined> {
+  const { config, primary, signal } = session;
   try {
-    await once(session.primary.socket, "connect", { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
-    return await forwardLogin(session);
+    const restrictions = await waiter.wait(signal);
+    signal.throwIfAborted(); // Connecting would revive the destroyed socket.
+    primary.socket.connect(config.primary);
+    await once(primary.socket, "connect", { signal: AbortSignal.timeout(PRIMARY_CONNECT_TIMEOUT_MS) });
+    return await forwardLogin(session, restrictions);
   } catch (cause) {
     // A load balancer's health check disconnects without logging in, and is not worth a log line.
     if (session.client.socket.readableEnded) return undefined;

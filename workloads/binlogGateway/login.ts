@@ -1,9 +1,9 @@
 /** Forwards a client's login to the primary. MySQL checks the password, and the gateway the client's address. */
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
-import { connectToBinlogSource, type BinlogSourceEndpoint } from "../backup/archiver/source";
 import { isTlsRequest, parseLoginUsername } from "../link/packets";
 import { isUsernameAllowed, matchesAccountHost, selectsSameAccount, splitAccountName } from "./accounts";
 import type { PacketChannel } from "./channel";
+import type { HostRestrictions } from "./primary";
 import { GatewayRefusal, RESPONSE, restrictClientHandshake, restrictServerGreeting } from "./protocol";
 import { acceptClientTls, readServerTlsFiles, startPrimaryTls } from "./tls";
 
@@ -16,19 +16,14 @@ export interface GatewaySession {
   readonly signal: AbortSignal;
 }
 
-/** Short, because the primary may have to be found among members of which one is unreachable. */
-const CONTROL_CONNECT_MS = 3_000;
-
-export const getControlEndpoint = ({ control }: BinlogGatewayConfig): BinlogSourceEndpoint => ({
-  ...control,
-  connectMs: CONTROL_CONNECT_MS,
-});
-
 /** The only packet of an authentication exchange that the client does not answer. */
 const FAST_AUTHENTICATION_SUCCESS = Buffer.of(0x01, 0x03);
 
 /** Returns the user name, or undefined if MySQL rejected the client. */
-export async function forwardLogin(session: GatewaySession): Promise<string | undefined> {
+export async function forwardLogin(
+  session: GatewaySession,
+  restrictions: HostRestrictions,
+): Promise<string | undefined> {
   const { client, primary } = session;
   const greeting = await primary.read();
   if (greeting[0] === RESPONSE.error) return void (await client.write(greeting));
@@ -36,7 +31,7 @@ export async function forwardLogin(session: GatewaySession): Promise<string | un
   const login = await readLoginPacket(session);
   const user = parseLoginUsername(login);
   // This comes first, so that a client outside an account's hosts can neither test passwords nor lock it.
-  await checkAccount(session, user);
+  checkAccount(session, restrictions, user);
   await primary.write(login);
   for (;;) {
     const response = await primary.read();
@@ -60,21 +55,19 @@ async function readLoginPacket({ client, primary, config, signal }: GatewaySessi
   return login;
 }
 
-async function checkAccount({ config, clientAddress }: GatewaySession, user: string): Promise<void> {
+function checkAccount(
+  { config, clientAddress }: GatewaySession,
+  { accounts, gatewayAddress }: HostRestrictions,
+  user: string,
+): void {
   if (!isUsernameAllowed(user, config.internalUsers))
     throw new GatewayRefusal(
       "accessDenied",
       "Access denied: root and Porpoise's own accounts cannot use the binlog Service. Use a MySQLUser with the cdc preset.",
     );
-  const control = await connectToBinlogSource(getControlEndpoint(config));
-  const rows = await control
-    .queryRows(
-      `SELECT Host host, USER() gateway FROM mysql.user WHERE HEX(User) IN ('', HEX(x'${Buffer.from(user).toString("hex")}'))`,
-    )
-    .finally(() => control.close());
-  const hosts = rows.map(({ host }) => String(host));
-  const gateway = splitAccountName(String(rows[0]?.["gateway"] ?? ""));
-  if (!selectsSameAccount(hosts, clientAddress, gateway.host)) throw refuseAddress(user, clientAddress);
+  // An account without a name matches every user.
+  const hosts = accounts.filter((account) => ["", user].includes(account.user)).map(({ host }) => host);
+  if (!selectsSameAccount(hosts, clientAddress, gatewayAddress)) throw refuseAddress(user, clientAddress);
 }
 
 /** Checks the account that MySQL really selected, for example by a host name, and that it is the primary. */

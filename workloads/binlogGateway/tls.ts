@@ -51,6 +51,7 @@ export async function startPrimaryTls(
   });
   primary.useSocket(socket);
   await once(socket, "secureConnect").catch((cause: unknown) => {
+    if (!String((cause as NodeJS.ErrnoException).code).startsWith("ERR_SSL_")) throw cause;
     const message = `MySQL did not accept ${version} with ${cipher}. Check spec.tls.minVersion and MySQL's cipher options.`;
     throw new GatewayRefusal("badHandshake", message, { cause });
   });

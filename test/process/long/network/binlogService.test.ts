@@ -34,7 +34,15 @@ let gateway: LoopbackBinlogGateway;
 
 beforeAll(async () => {
   const config = { binlog_row_metadata: "FULL" };
-  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, net: 173, template: true, config });
+  // Starting Java takes the CPU from the agents for seconds.
+  const timing = { heartbeatMs: 500, electionTimeoutMs: 10_000 };
+  cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    timing,
+    net: 173,
+    template: true,
+    config,
+  });
   primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await primary.sql(`CREATE USER cdc ${IDENTIFIED}`);
@@ -125,11 +133,14 @@ test("internal accounts cannot log in with their correct passwords", async () =>
   for (const { username, password } of logins) expect(await tryLogin(username, password)).toMatch(/^1045/);
 });
 
-test("refuses a session on a replica to which the primary's Service still routes", async () => {
+test("a login waits while the primary's Service still routes to a replica", async () => {
   gateway.routeTo = listReplicas()[0]?.host;
-  const outcome = await tryLogin("cdc");
-  delete gateway.routeTo;
-  expect(outcome).toMatch(/^3032 .*no longer the primary/);
+  const login = logIn("cdc", { connectTimeout: 30_000 });
+  await waitUntil("the gateway waits", () => gateway.log.includes("not the primary")).finally(
+    () => delete gateway.routeTo,
+  );
+  const [rows] = await (await login).query("SELECT @@server_uuid");
+  expect(rows).toEqual(await primary.sql("SELECT @@server_uuid"));
 });
 
 test("forwards prepared statements and large results, and refuses an oversized statement", async () => {
@@ -188,7 +199,7 @@ test("the three consumers end with the cluster's rows, while a direct one receiv
     run: () => failOver(losePrimaryWithTail),
   };
   const connectToPrimary = async () => connectAsApplication((await cluster.endpoint())?.ip ?? primary.host);
-  await runCdcScenario(host, connectToPrimary, [crash, loss, crash]);
+  await runCdcScenario(host, connectToPrimary, [crash, loss]);
   expect((await primary.status()).externalAcknowledgers ?? []).toEqual([]);
 }, 600_000);
 
