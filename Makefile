@@ -205,6 +205,9 @@ bench-controller: $(DEPS) ## Measure one controller with many clusters and simul
 bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the effect on clients (no sandbox) ## GIB=1,3,10
 	@$(TSX) test/bench/backup/main.ts
 
+bench-migration-speed: $(DEPS) ## Compare a migration's speed with mysqldump, mydumper and a plain replica (no sandbox) ## GIB=2 ONLY=copy,catch-up,memory
+	@$(TSX) test/bench/migration/main.ts
+
 bench-logs: $(DEPS) ## Measure the overhead of each MySQL log and of reading 10,000 digests (no sandbox) ## ROUNDS=20 MS=2000
 	@ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/logs.ts
 

@@ -53,6 +53,7 @@ import {
   sampleRaftState,
 } from "../samples/raft";
 import { mutateSampleBytes, mutateSampleJson } from "./mutate";
+import { checkRowPacket, DUMP_SECTION_CORPUS, listDumpSections, ROW_PACKET_CORPUS } from "./bulkLoad";
 import * as samples from "./corpus";
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
 import { checkReplicatedStatement, REPLICATED_STATEMENT_CORPUS } from "./replicatedStatements";
@@ -375,6 +376,12 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     generateInput: createByteMutator(REPLICATED_STATEMENT_CORPUS),
     read: checkReplicatedStatement,
   },
+  {
+    name: "dump-sections",
+    generateInput: createByteMutator(DUMP_SECTION_CORPUS),
+    read: (file) => assertChunkSizeIndependent((size) => listDumpSections(file, splitIntoChunks(file, size))),
+  },
+  { name: "row-packets", generateInput: createByteMutator(ROW_PACKET_CORPUS), read: checkRowPacket },
   { name: "tablespaces", generateInput: corruptTablespace, read: checkCorruptedTablespace },
   { name: "mysql-logs", generateInput: createByteMutator(samples.QUERY_LOG_CORPUS), read: checkQueryLogs },
 ];

@@ -1,102 +1,147 @@
-/**
- * Reads a table's rows as SQL literals that the server formats (dump/literals.ts), and computes their
- * checksum.
- */
-import { hash } from "node:crypto";
-import type { Connection as Streaming } from "mysql2";
-import { escapeId } from "mysql2";
+/** Reads a table's rows in a form that reloads bit for bit, and that is the same on the source and the copy. */
+import { Readable } from "node:stream";
+import { escapeId, type Connection as CallbackConnection, type RowDataPacket } from "mysql2";
 import type { Connection } from "mysql2/promise";
-import { formatCount } from "../../lib/formatCount";
+import { getConnectionSocket } from "../backup/archiver/source";
 import { buildColumnLiteralExpression, type DumpedColumn } from "../backup/dump/literals";
-import { buildQuoteExpression } from "../backup/dump/quoted";
+import {
+  buildInsertSyntax,
+  LOAD_DATA_SYNTAX,
+  RowBatchBuilder,
+  type RowBatch,
+  type RowSyntax,
+  type FieldFormat,
+  type RowPacket,
+  type TableChecksum,
+} from "./rowEncoding";
 import { quoteQualifiedName, type ExternalTableDefinition } from "./schema";
 
+export type CopiedTable = Pick<ExternalTableDefinition, "db" | "name" | "columns">;
+
 /**
- * QUOTE treats bytes as text in the connection's character set, and every byte is valid in latin1. The server
- * waits up to a day for a slow reader.
+ * QUOTE treats bytes as text in the connection's character set, and every byte is valid in latin1. A range
+ * may end at an invalid date. The server waits up to a day for a slow reader, and a session may be idle for
+ * weeks while another one copies a table that cannot be split.
  */
 export const buildRowCopySessionSql = ({ isMariadb }: { readonly isMariadb: boolean }): string =>
-  `SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', net_write_timeout=86400, wait_timeout=86400, ${isMariadb ? "max_statement_time=0" : "max_execution_time=0, group_concat_max_len=4294967295"}`;
+  `SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES,ALLOW_INVALID_DATES', sql_select_limit=18446744073709551615, net_write_timeout=86400, wait_timeout=2000000, ${isMariadb ? "max_statement_time=0" : "max_execution_time=0, group_concat_max_len=4294967295"}`;
 
-/** The same size as mysqldump uses. A single row may exceed it. */
-const STATEMENT_BYTES = 2 ** 20;
+export const isExactNumberType = (type: string): boolean =>
+  /^((tiny|small|medium|big)?int|decimal)$/.test(type);
 
-/** A checksum that does not depend on the order of the rows. */
-export class TableChecksum {
-  private rows = 0;
-  private total = 0n;
-
-  add(row: Buffer): void {
-    this.rows += 1;
-    this.total += hash("sha1", row, "buffer").readBigUInt64LE(0);
-  }
-
-  toString(): string {
-    return `${formatCount(this.rows, "row")} with checksum ${BigInt.asUintN(64, this.total).toString(16)}`;
-  }
+/** Whether a value's usual text may not identify it (dump/literals.ts). */
+function needsLiteral({ type, fullType, charset = "" }: DumpedColumn): boolean {
+  if (type !== "enum" && type !== "set") return type === "json";
+  return !/^(utf8|latin1|ascii)/.test(charset) || /[(,]''[,)]/.test(fullType);
 }
 
-/** Uses only SQL that MySQL 5.7 and MariaDB support. */
-function buildLegacyLiteral(column: DumpedColumn): string {
+interface SelectedField {
+  readonly expression: string;
+  readonly format: FieldFormat;
+}
+
+function selectField(column: DumpedColumn, isOld: boolean): SelectedField {
+  const { type } = column;
   const value = escapeId(column.name, true);
-  if (column.type === "float") return `IFNULL(CONCAT('''',${value}*1e0,''''),'NULL')`;
-  if (column.type !== "json") return buildColumnLiteralExpression(column);
-  return `IF(${value} IS NULL,'NULL',${buildQuoteExpression(`CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`)})`;
+  if (isExactNumberType(type) || type === "year") return { expression: value, format: "number" };
+  // MySQL 5.7 cannot cast to DOUBLE.
+  if (type === "float") return { expression: `CONCAT(${value}*1e0)`, format: "bytes" };
+  if (type === "double") return { expression: `CONCAT(${value})`, format: "bytes" };
+  if (type === "json" && isOld)
+    return {
+      expression: `IF(${value} IS NULL,'NULL',QUOTE(CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)))`,
+      format: "literal",
+    };
+  return needsLiteral(column)
+    ? { expression: buildColumnLiteralExpression(column), format: "literal" }
+    : { expression: value, format: "bytes" };
 }
 
-export interface RowStreamOptions {
-  /** The migration source is MySQL 5.7 or MariaDB. */
-  readonly isOld: boolean;
-  /** Receives every row. */
-  readonly sum: TableChecksum;
+export interface RowLayout {
+  /** The SELECT statement for the whole table. */
+  readonly select: string;
+  /** The LOAD DATA statement for a batch. If it is undefined, a batch is a whole INSERT, which is slower. */
+  readonly load: string | undefined;
+  readonly syntax: RowSyntax;
+  readonly formats: readonly FieldFormat[];
+  /** The number of leading fields that checksums leave out. */
+  readonly uncheckedFields: number;
 }
 
-/** Yields rows such as `(1,'a')`. @throws Error for a row that the server cannot format */
-export async function* streamTableRows(
-  connection: Connection,
-  table: ExternalTableDefinition,
-  { isOld, sum }: RowStreamOptions,
-): AsyncGenerator<Buffer> {
-  const buildRowExpression = (columns: readonly DumpedColumn[]): string =>
-    `CONCAT('(',${columns.map((column) => (isOld ? buildLegacyLiteral : buildColumnLiteralExpression)(column)).join(",',',") || "''"},')')`;
-  // JSON columns are left out of the checksum, because older servers print them differently.
-  const summed = table.columns.filter(({ type }) => !isOld || type !== "json");
-  const fields = summed.length === table.columns.length ? [table.columns] : [table.columns, summed];
-  const { connection: core } = connection as unknown as { readonly connection: Streaming };
-  const sql = `SELECT ${fields.map(buildRowExpression).join(", ")} FROM ${quoteQualifiedName(table)}`;
-  const query = core.query({ sql, rowsAsArray: true, typeCast: (field) => field.buffer() });
-  const stream = query.stream({ highWaterMark: 16 });
-  // mysql2 does not report a broken connection to a streaming query.
-  const broken = (error: Error): void => void stream.destroy(error);
-  core.once("error", broken);
-  try {
-    for await (const [row, part = row] of stream as AsyncIterable<readonly (Buffer | null)[]>) {
-      if (!row || !part)
-        throw new Error(
-          "a row is longer than the source's max_allowed_packet. Run on the source: SET GLOBAL max_allowed_packet=1073741824",
-        );
-      sum.add(part);
-      yield row;
-    }
-  } finally {
-    core.off("error", broken);
-  }
-}
-
-export async function* buildInsertStatements(
-  { name, columns }: ExternalTableDefinition,
-  rows: AsyncIterable<Buffer>,
-): AsyncGenerator<Buffer> {
+/** @param isOld whether the source is MySQL 5.7 or MariaDB, which print JSON documents differently */
+export function buildRowLayout(table: CopiedTable, isOld: boolean): RowLayout {
+  const unchecked = table.columns.filter(({ type }) => isOld && type === "json");
+  const columns = [...new Set([...unchecked, ...table.columns])];
+  const fields = columns.map((column) => selectField(column, isOld));
+  // A table may have only generated columns.
+  if (fields.length === 0) fields.push({ expression: "''", format: "literal" });
   const names = columns.map((column) => escapeId(column.name, true)).join(",");
-  const head = Buffer.from(`INSERT INTO ${escapeId(name, true)} (${names}) VALUES `);
-  const [comma, end] = [Buffer.from(",\n"), Buffer.from(";\n")];
-  let [parts, bytes] = [[] as Buffer[], 0];
-  for await (const row of rows) {
-    parts.push(parts.length === 0 ? head : comma, row);
-    bytes += row.length;
-    if (bytes < STATEMENT_BYTES) continue;
-    yield Buffer.concat([...parts, end]);
-    [parts, bytes] = [[], 0];
-  }
-  if (parts.length > 0) yield Buffer.concat([...parts, end]);
+  const name = quoteQualifiedName(table);
+  const hasLiterals = fields.some(({ format }) => format === "literal");
+  return {
+    select: `SELECT ${fields.map(({ expression }) => expression).join(",")} FROM ${name}`,
+    load: hasLiterals
+      ? undefined
+      : `LOAD DATA LOCAL INFILE 'rows' INTO TABLE ${name} CHARACTER SET binary (${names})`,
+    syntax: hasLiterals ? buildInsertSyntax(`INSERT INTO ${name} (${names}) VALUES`) : LOAD_DATA_SYNTAX,
+    formats: fields.map(({ format }) => format),
+    uncheckedFields: unchecked.length,
+  };
+}
+
+/** A state of a mysql2 query, which handles one packet and returns the next state. */
+type QueryState = (packet: RowPacket & { isEOF(): boolean }, connection: unknown) => QueryState | null;
+
+/**
+ * Passes each row to `visit` without decoding it, by replacing the query's private `row` state. A packet is
+ * valid only during the call. If `visit` throws, mysql2 closes the connection and reports that error.
+ */
+export function visitRows(
+  connection: Connection,
+  sql: string,
+  visit: (row: RowPacket) => void,
+): Promise<void> {
+  const { connection: core } = connection as unknown as { readonly connection: CallbackConnection };
+  return new Promise((resolve, reject) => {
+    const query = core.query<RowDataPacket[]>({ sql, rowsAsArray: true }, (error, decoded) => {
+      if (error) reject(error);
+      else if (decoded.length > 0) reject(new Error("this version of mysql2 does not expose row packets"));
+      else resolve();
+    }) as unknown as { row: QueryState };
+    const finish = query.row.bind(query);
+    query.row = (packet, owner) => {
+      if (packet.isEOF()) return finish(packet, owner);
+      visit(packet);
+      return query.row;
+    };
+  });
+}
+
+/**
+ * Reads about one batch ahead of the consumer. A consumer that stops early must close the connection.
+ * @param range the clauses that follow the table's name
+ */
+export function streamRowBatches(
+  connection: Connection,
+  layout: RowLayout,
+  range: string,
+  checksum: TableChecksum,
+): AsyncIterable<RowBatch> {
+  const socket = getConnectionSocket(connection);
+  const builder = new RowBatchBuilder(layout.syntax, layout.formats);
+  const batches = new Readable({ objectMode: true, highWaterMark: 1, read: () => void socket.resume() });
+  visitRows(connection, layout.select + range, (row) => {
+    checksum.add(row);
+    builder.add(row);
+    if (builder.isFull && !batches.push(builder.take())) socket.pause();
+  }).then(
+    () => {
+      const last = builder.take();
+      if (last) batches.push(last);
+      batches.push(null);
+      socket.resume();
+    },
+    (error: Error) => batches.destroy(error),
+  );
+  return batches;
 }

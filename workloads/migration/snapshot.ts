@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { EMPTY_GTID_SET, type GtidSet } from "../../api/mysql/gtid";
 import { buildAnchorGtidSet } from "./positions";
 import { getMysqlErrno, type ExternalServerSession } from "./server";
-import { quoteQualifiedName, type ExternalTableDefinition } from "./schema";
+import { quoteQualifiedName, type QualifiedObjectName } from "./schema";
 
 /** The source's writers wait at most this long, and then run undisturbed until the next attempt. */
 const LOCK_TIMEOUT_SECONDS = 1;
@@ -16,25 +16,32 @@ const DENIED: ReadonlySet<number | undefined> = new Set([1045, 1227]);
 const BUSY: ReadonlySet<number | undefined> = new Set([1205, 1213]);
 
 interface SnapshotOptions {
-  readonly tables: readonly ExternalTableDefinition[];
+  readonly tables: readonly QualifiedObjectName[];
   readonly signal: AbortSignal;
   /** A one-time copy needs no GTID set. */
   readonly isOnce?: boolean | undefined;
 }
 
 /**
- * `locking` blocks commits for a few round trips while `reading` starts its snapshot. Both sessions must be
- * on the same server.
- * @throws Error if the lock cannot be acquired
+ * Keeps the snapshot but releases the session's metadata locks, which would otherwise block DDL on the tables
+ * that it has read, and every statement behind that DDL, until the copy ends.
+ */
+export const RELEASE_METADATA_LOCKS = "ROLLBACK TO SAVEPOINT unlocked";
+
+/**
+ * `locking` blocks commits to the tables for a few round trips, while all `readers` start their snapshots and
+ * the position is read. They therefore see the same rows, and those rows match the position.
+ * @throws Error if the lock cannot be acquired or was lost, or if the sessions are on different servers
  */
 export async function beginConsistentSnapshot(
-  reading: ExternalServerSession,
+  readers: readonly ExternalServerSession[],
   locking: ExternalServerSession,
   { tables, signal, isOnce }: SnapshotOptions,
 ): Promise<GtidSet> {
-  if ((await reading.identify()) !== (await locking.identify()))
+  const runInReaders = (sql: string) => Promise.all(readers.map((reader) => reader.rows(sql)));
+  if (new Set(await Promise.all([locking, ...readers].map((session) => session.identify()))).size > 1)
     throw new Error("the source address routes to more than one server. Use the address of a single server");
-  await reading.rows("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+  await runInReaders("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
   await locking.rows(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
   for (let tries = 1; !(await lock(locking, tables)); tries += 1) {
     if (tries === MAX_ATTEMPTS)
@@ -44,20 +51,19 @@ export async function beginConsistentSnapshot(
     await sleep(RETRY_DELAY_MS, undefined, { signal });
   }
   try {
-    await reading.rows("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
+    await runInReaders("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
+    await runInReaders("SAVEPOINT unlocked");
     if (isOnce === true) return EMPTY_GTID_SET;
     return (await locking.hasGtids())
       ? await locking.readCommittedGtids()
       : buildAnchorGtidSet(await locking.readBinlogEnd());
   } finally {
+    // A session loses its lock only with its connection, so success proves that the lock was held throughout.
     await locking.rows("UNLOCK TABLES");
   }
 }
 
-async function lock(
-  server: ExternalServerSession,
-  tables: readonly ExternalTableDefinition[],
-): Promise<boolean> {
+async function lock(server: ExternalServerSession, tables: readonly QualifiedObjectName[]): Promise<boolean> {
   try {
     await server.rows("FLUSH TABLES WITH READ LOCK").catch(async (error: unknown) => {
       if (!DENIED.has(getMysqlErrno(error))) throw error;

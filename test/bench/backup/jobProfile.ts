@@ -55,17 +55,17 @@ function computePhaseDurations(
   );
 }
 
-function listProcessTree(pid: number): readonly number[] {
+export function listProcessTree(pid: number): readonly number[] {
   const children = readProcFile(`/proc/${pid}/task/${pid}/children`).split(" ").map(Number);
   return [pid, ...children.filter((child) => child > 0).flatMap(listProcessTree)];
 }
 
-const readAnonymousMemory = (pids: readonly number[]): number =>
+export const readAnonymousMemory = (pids: readonly number[]): number =>
   pids
     .map((pid) => 1_024 * Number(/^RssAnon:\s*(\d+)/m.exec(readProcFile(`/proc/${pid}/status`))?.[1] ?? 0))
     .reduce((sum, bytes) => sum + bytes, 0);
 
-function readProcFile(file: string): string {
+export function readProcFile(file: string): string {
   try {
     return readFileSync(file, "utf8");
   } catch {

@@ -27,6 +27,7 @@ import {
 import { commitRestoredDatadir, getPartialDatadir } from "../physical/restoreMarker";
 import { removeDatadirEntries } from "../physical/inspectData";
 import type { RestoreDestination } from "../physical/target";
+import { MAX_LOAD_SESSIONS } from "./sessionPool";
 
 /**
  * A temporary account with all privileges, which is dropped before the data is used. The name is reserved.
@@ -63,7 +64,10 @@ export async function createDatadirFromSql(
   try {
     await rm(partial, { recursive: true, force: true });
     const gtids = await withEmptyServer(partial, serverOptions, async (server) => {
+      // Data that is discarded after any failure needs no crash recovery. The setting is stored with the data.
+      await server.query("ALTER INSTANCE DISABLE INNODB REDO_LOG");
       await fill(server);
+      await server.query("ALTER INSTANCE ENABLE INNODB REDO_LOG");
       const executed = await finish(server);
       await server.stop();
       return executed;
@@ -113,6 +117,12 @@ const BULK_LOAD_OPTIONS: JobMysqldOptions = {
   max_allowed_packet: "1G",
   innodb_flush_log_at_trx_commit: "0",
   activate_all_roles_on_login: "ON",
+};
+
+/** A load may use two connections for each session, and needs the memory of the Performance Schema. */
+export const PARALLEL_LOAD_OPTIONS: JobMysqldOptions = {
+  max_connections: String(10 + 2 * MAX_LOAD_SESSIONS),
+  performance_schema: "OFF",
 };
 
 /** Sizes InnoDB for the container's memory. */

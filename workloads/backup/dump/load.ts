@@ -1,4 +1,5 @@
 /** Runs SQL on a server through the mysql client. */
+import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { spawnMysqlClient, type MysqlClientConfig } from "./client";
 
@@ -24,23 +25,25 @@ const VERBATIM_FLAGS = [
   "--loose-skip-commands",
   "--loose-skip-system-command",
 ];
+const OUTPUT_FLAGS = ["--batch", "--skip-column-names", "--unbuffered"];
 
 /**
  * Runs statements until one fails, discarding result sets. `database` is the initial default database.
+ * A source that is a function receives the rows of the result sets as lines.
  * @throws StatementRejectedError, or the source's error
  */
 export async function loadSqlStream(
   server: MysqlClientConfig,
-  source: AsyncIterable<Buffer>,
+  source: AsyncIterable<Buffer> | ((output: Readable) => AsyncIterable<Buffer>),
   database?: string,
 ): Promise<void> {
   const databaseArgs = database === undefined ? [] : ["--", database];
-  const client = spawnMysqlClient(server, "mysql", [...VERBATIM_FLAGS, "--batch", ...databaseArgs]);
+  const client = spawnMysqlClient(server, "mysql", [...VERBATIM_FLAGS, ...OUTPUT_FLAGS, ...databaseArgs]);
   client.stdout.resume();
   const failure: { broken?: unknown } = {};
   const reading = async function* (): AsyncGenerator<Buffer> {
     try {
-      yield* source;
+      yield* typeof source === "function" ? source(client.stdout) : source;
     } catch (broken) {
       failure.broken = broken;
       throw broken;

@@ -17,10 +17,10 @@ import { readBackupParts } from "../physical/parts";
 import { assertVolumeEmpty, resolveRestoreDestination } from "../physical/target";
 import { listRestoredUserAccounts } from "../physical/restoredAccounts";
 import { createZstdDecompressor } from "../physical/zstd";
-import type { MysqlClientConfig } from "./client";
 import { withTemporaryDefinerPrivileges } from "./definers";
-import { loadSqlStream, StatementRejectedError } from "./load";
-import { SQL_LOADER_ACCOUNT, createDatadirFromSql } from "./createDatadir";
+import { StatementRejectedError } from "./load";
+import { loadDumpInParallel, type LocalMysqlClientConfig } from "./parallelLoad";
+import { PARALLEL_LOAD_OPTIONS, SQL_LOADER_ACCOUNT, createDatadirFromSql } from "./createDatadir";
 
 export interface StoredLogicalBackup {
   readonly path: string;
@@ -65,14 +65,18 @@ export async function restoreLogicalBackup(
   );
   if (missing.length > 0) throw new Error(`${path} cannot be restored: ${missing.join("; ")}`);
   const program = buildJobMysqldConfig(config, dependencies.signal);
-  const options = { ...(config.options ?? manifest.options), ...LENIENT_SCHEMA_OPTIONS };
+  const options = {
+    ...(config.options ?? manifest.options),
+    ...LENIENT_SCHEMA_OPTIONS,
+    ...PARALLEL_LOAD_OPTIONS,
+  };
   const { clusterId } = manifest;
   dependencies.progress.phase("loading", manifest.storedBytes);
   let accounts: readonly string[] = [];
   const datadirOptions = { program, options, path, clusterId, listAccounts: () => accounts };
   const gtids = await createDatadirFromSql(target, datadirOptions, async (server) => {
     const { signal } = dependencies;
-    const clientConfig: MysqlClientConfig = {
+    const clientConfig: LocalMysqlClientConfig = {
       socket: server.socket,
       user: SQL_LOADER_ACCOUNT,
       signal,
@@ -152,14 +156,14 @@ interface LoadContext {
   readonly key: Buffer | undefined;
 }
 
-/** Loads one file of a dump into a server that may be in use. @throws Error naming the file and the line */
-export async function loadDumpFile(
-  server: MysqlClientConfig,
+/** @throws Error naming the file and the line */
+async function loadDumpFile(
+  server: LocalMysqlClientConfig,
   file: DumpFile,
   context: LoadContext,
 ): Promise<void> {
   try {
-    await loadSqlStream(server, downloadStatements(file, context));
+    await loadDumpInParallel(server, downloadStatements(file, context));
   } catch (error) {
     if (!(error instanceof StatementRejectedError)) throw error;
     const at = error.line === undefined ? "" : `, line ${error.line}`;

@@ -1,0 +1,101 @@
+/**
+ * Fills empty tables from an external server, through several sessions that share one consistent snapshot
+ * (docs/adr/0057-parallel-copy.md).
+ */
+import { createConnection, type Connection } from "mysql2/promise";
+import type { GtidSet } from "../../api/mysql/gtid";
+import { formatCount } from "../../lib/formatCount";
+import { getConnectionSocket, getWrappedMysqlErrno } from "../backup/archiver/source";
+import { SQL_LOADER_ACCOUNT } from "../backup/dump/createDatadir";
+import { InsertSession, LOAD_SESSION_SETTINGS } from "../backup/dump/insertSession";
+import { chooseLoadSessionCount, SessionPool } from "../backup/dump/sessionPool";
+import { planTableCopies, type TableCopyPlan } from "./keyRanges";
+import { buildRowCopySessionSql, buildRowLayout, type CopiedTable } from "./rows";
+import type { ExternalServerSession } from "./server";
+import { beginConsistentSnapshot } from "./snapshot";
+import { TableCopy, type CopyReporter, type CopyWorker } from "./tableCopy";
+
+/** The server or the account has reached its connection limit. */
+const TOO_MANY_CONNECTIONS: ReadonlySet<number | undefined> = new Set([1040, 1203, 1226]);
+
+export interface ParallelCopyOptions extends CopyReporter {
+  /** The first of the reading sessions. The caller closes it. */
+  readonly source: ExternalServerSession;
+  /** Opens another session on the same server. */
+  connect(): Promise<ExternalServerSession>;
+  /** The socket of the Job's own mysqld, on which the tables exist without triggers. */
+  readonly socket: string;
+  readonly tables: readonly CopiedTable[];
+  readonly signal: AbortSignal;
+  /** A one-time copy needs no GTID set. */
+  readonly isOnce?: boolean | undefined;
+  /** Defaults to what the Job's memory and cores allow. */
+  readonly sessions?: number;
+  readonly rangeBytes?: number;
+}
+
+/** @returns the GTID set that matches the copied rows */
+export async function copyTablesFromSnapshot(options: ParallelCopyOptions): Promise<GtidSet> {
+  const { source, tables, signal, sessions = chooseLoadSessionCount() } = options;
+  const readers = [source];
+  const interrupt = (): void => readers.forEach(({ connection }) => disconnect(connection));
+  const locking = await options.connect();
+  signal.addEventListener("abort", interrupt);
+  try {
+    const plans = await planTableCopies(locking, tables, options.rangeBytes);
+    try {
+      while (readers.length < sessions) readers.push(await options.connect());
+    } catch (error) {
+      if (!TOO_MANY_CONNECTIONS.has(getWrappedMysqlErrno(error))) throw error;
+      options.log(`the source's connection limit allows only ${readers.length} of ${sessions} sessions`);
+    }
+    for (const reader of readers) await reader.rows(buildRowCopySessionSql(reader));
+    const gtids = await beginConsistentSnapshot(readers, locking, options);
+    locking.close();
+    options.log(
+      `copying ${formatCount(tables.length, "table")} in ${formatCount(readers.length, "session")}`,
+    );
+    await copyTables(readers, plans, options);
+    await source.rows("ROLLBACK");
+    return gtids;
+  } catch (error) {
+    interrupt();
+    signal.throwIfAborted();
+    throw error;
+  } finally {
+    signal.removeEventListener("abort", interrupt);
+    for (const session of [locking, ...readers.slice(1)]) session.close();
+  }
+}
+
+const disconnect = (connection: Connection): void => void getConnectionSocket(connection).destroy();
+
+async function copyTables(
+  readers: readonly ExternalServerSession[],
+  plans: readonly TableCopyPlan[],
+  options: ParallelCopyOptions,
+): Promise<void> {
+  const { source, socket, progress } = options;
+  const isOld = source.isMariadb || source.version.startsWith("5.");
+  const workers: CopyWorker[] = [];
+  try {
+    for (const { connection } of readers) {
+      const target = await createConnection({ socketPath: socket, user: SQL_LOADER_ACCOUNT });
+      target.on("error", () => undefined); // The next query receives the same error.
+      workers.push({ source: connection, target, inserter: await InsertSession.open(socket) });
+      await target.query(buildRowCopySessionSql({ isMariadb: false }));
+      await target.query(`SET ${LOAD_SESSION_SETTINGS}, GLOBAL local_infile=ON`);
+    }
+    const pool = new SessionPool(workers);
+    for (const [at, plan] of plans.entries()) {
+      progress.part?.(`table ${at + 1} of ${plans.length} (${plan.table.db}.${plan.table.name})`);
+      await new TableCopy(plan, buildRowLayout(plan.table, isOld), options).start(pool);
+    }
+    await pool.drain();
+  } finally {
+    for (const { inserter, target } of workers) {
+      inserter.close();
+      disconnect(target);
+    }
+  }
+}

@@ -1,0 +1,122 @@
+/** Copies one table range by range, and verifies the copy. */
+import { Readable } from "node:stream";
+import type { Connection, ResultSetHeader, RowDataPacket } from "mysql2/promise";
+import { getErrorMessage } from "../../lib/errorMessage";
+import { formatCount } from "../../lib/formatCount";
+import type { InsertSession } from "../backup/dump/insertSession";
+import type { SessionPool } from "../backup/dump/sessionPool";
+import type { JobProgressTracker } from "../backup/physical/progress";
+import { buildRangeClauses, findRangeEnd, type KeyBoundary, type TableCopyPlan } from "./keyRanges";
+import { TableChecksum, type RowBatch } from "./rowEncoding";
+import { streamRowBatches, visitRows, type RowLayout } from "./rows";
+import { quoteQualifiedName } from "./schema";
+import { RELEASE_METADATA_LOCKS } from "./snapshot";
+
+export interface CopyWorker {
+  /** A session in the source's snapshot. */
+  readonly source: Connection;
+  /** Sessions on the Job's own mysqld. */
+  readonly inserter: InsertSession;
+  readonly target: Connection;
+}
+
+export interface CopyReporter {
+  readonly progress: Pick<JobProgressTracker, "add" | "part">;
+  log(text: string): void;
+}
+
+export class TableCopy {
+  private readonly name: string;
+  private readonly sourceChecksum: TableChecksum;
+  private copyChecksum: TableChecksum;
+  private ranges = 0;
+  private copiedRanges = 0;
+  private hasAllRanges = false;
+
+  constructor(
+    private readonly plan: TableCopyPlan,
+    private readonly layout: RowLayout,
+    private readonly reporter: CopyReporter,
+  ) {
+    this.name = quoteQualifiedName(plan.table);
+    this.sourceChecksum = new TableChecksum(layout.uncheckedFields);
+    this.copyChecksum = new TableChecksum(layout.uncheckedFields);
+  }
+
+  /** Resolves when the last range has started. The worker that finishes last verifies the table. */
+  async start(pool: SessionPool<CopyWorker>): Promise<void> {
+    const fail = (cause: unknown): never => {
+      throw new Error(`failed to copy ${this.name}: ${getErrorMessage(cause)}`, { cause });
+    };
+    let after: KeyBoundary | undefined;
+    while (!this.hasAllRanges) {
+      // The same worker then copies the range, and releases the metadata lock that this query takes.
+      const { source } = await pool.borrow();
+      const through = await findRangeEnd(source, this.plan, after).catch(fail);
+      const range = buildRangeClauses(this.plan, after, through);
+      this.ranges += 1;
+      this.hasAllRanges = through === undefined;
+      await pool.start((worker) => this.copyRange(worker, range).catch(fail));
+      after = through;
+    }
+  }
+
+  private async copyRange(worker: CopyWorker, range: string): Promise<void> {
+    const { source, inserter, target } = worker;
+    const { load } = this.layout;
+    for await (const batch of streamRowBatches(source, this.layout, range, this.sourceChecksum)) {
+      await (load === undefined ? inserter.execute(batch.bytes) : loadBatch(target, load, batch));
+      this.reporter.progress.add(batch.bytes.length);
+    }
+    await Promise.all([source.query(RELEASE_METADATA_LOCKS), this.readBack(target, range)]);
+    this.copiedRanges += 1;
+    if (this.hasAllRanges && this.copiedRanges === this.ranges) await this.verify(worker);
+  }
+
+  private readBack(target: Connection, range: string): Promise<void> {
+    return visitRows(target, this.layout.select + range, (row) => this.copyChecksum.add(row));
+  }
+
+  private async verify({ source, target }: CopyWorker): Promise<void> {
+    const expected = String(this.sourceChecksum);
+    if (this.ranges > 1) await this.assertRangesComplete(source);
+    if (this.ranges > 1 && String(this.copyChecksum) !== expected) {
+      // If the two servers sort the key differently, a range holds different rows on each of them.
+      this.copyChecksum = new TableChecksum(this.layout.uncheckedFields);
+      await this.readBack(target, "");
+    }
+    if (String(this.copyChecksum) !== expected)
+      throw new Error(
+        `the copy differs from the source: the source has ${expected}, but the copy has ${String(this.copyChecksum)}. Look for values that are invalid for their column's type or character set`,
+      );
+    this.reporter.log(
+      `copied and verified ${this.name} in ${formatCount(this.ranges, "range")}: ${expected} on both sides`,
+    );
+  }
+
+  /** The checksums would agree if both servers left the same row out of all ranges. */
+  private async assertRangesComplete(source: Connection): Promise<void> {
+    // For COUNT(*), MySQL 8 scans the whole table with several threads instead of using the smallest index.
+    const [[row]] = await source.query<RowDataPacket[]>(`SELECT SUM(1) total FROM ${this.name}`);
+    await source.query(RELEASE_METADATA_LOCKS);
+    const total = Number(row?.["total"]);
+    if (total !== this.sourceChecksum.rows)
+      throw new Error(
+        `the table has ${formatCount(total, "row")}, but its primary key returned ${this.sourceChecksum.rows}. Run on the source: CHECK TABLE ${this.name}`,
+      );
+  }
+}
+
+/** LOAD DATA LOCAL skips a row that violates a constraint, and reports that only as a warning. */
+async function loadBatch(target: Connection, sql: string, { bytes, rows }: RowBatch): Promise<void> {
+  const [result] = await target.query<ResultSetHeader>({
+    sql,
+    infileStreamFactory: () => Readable.from([bytes]),
+  });
+  if (result.affectedRows === rows) return;
+  const [warnings] = await target.query<RowDataPacket[]>("SHOW WARNINGS");
+  const onePerCode = new Map(warnings.map((warning) => [warning["Code"], String(warning["Message"])]));
+  throw new Error(
+    `MySQL rejected ${formatCount(rows - result.affectedRows, "row")}: ${[...onePerCode.values()].join("; ")}`,
+  );
+}
