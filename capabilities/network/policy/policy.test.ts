@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from "vitest";
 import { expectToMatchGoldenFile, buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { OPERATOR_POD_LABELS } from "../../../cli/install/manifest";
-import { buildInstanceNetworkPolicy } from "./policy";
+import { buildInstanceNetworkPolicy, buildProxyNetworkPolicy } from "./policy";
 
 const place = {
   cluster: buildSampleCluster(),
@@ -19,6 +19,11 @@ beforeEach(() => void (w = new ClusterTestHarness()));
 
 test("the default policy opens MySQL and metrics to all, and the agent port only to members and the controller", () => {
   expectToMatchGoldenFile([buildInstanceNetworkPolicy(place, {})], golden("policy.yaml"));
+});
+
+test("empty lists of peers close the ports of the proxies", () => {
+  expect(buildProxyNetworkPolicy(place, { clients: [], monitoring: [] }).spec?.ingress).toEqual([]);
+  expect(buildProxyNetworkPolicy(place, { clients: [] }).spec?.ingress).toHaveLength(1);
 });
 
 test("a policy that restricts clients and monitoring still allows members and backup Jobs", () => {

@@ -50,7 +50,10 @@ export function buildProxyNetworkPolicy(
     spec: {
       podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "proxy" } },
       policyTypes: ["Ingress"],
-      ingress: [open([write, read, split, announced], clients), open([metrics], monitoring)],
+      // A rule with an empty list of peers would admit everyone.
+      ingress: [open([write, read, split, announced], clients), open([metrics], monitoring)].filter(
+        ({ from }) => from?.length !== 0,
+      ),
     },
   };
 }
