@@ -45,6 +45,7 @@ import {
   type GroupConsistencyLevel,
   type GroupJoinSettings,
 } from "./sql";
+import { UnwritableTableScanner } from "./unwritableTables";
 
 const QUERY_TIMEOUT_MS = 2_000;
 /** MySQL's own timeout is one minute, which does not include a clone. */
@@ -72,6 +73,11 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   private leaderRow: GroupLeaderRow | undefined;
   private lastSnapshot: MysqldSnapshot = {};
   private readonly counts = new MysqldUsageSampler(this.server);
+  private readonly tableScanner = new UnwritableTableScanner({
+    session: this.server.session("tableScan"),
+    log: this.options.log,
+    now: () => performance.now(),
+  });
   private backgroundQueue: Promise<void> = Promise.resolve();
 
   constructor(options: ManagedMysqldOptions) {
@@ -362,6 +368,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async switchPrimary(uuid: string): Promise<void> {
+    this.tableScanner.postpone();
     await this.leaveSite();
     try {
       await this.server
@@ -427,6 +434,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
       caughtUp,
       serverUuid: uuid,
       lagMs: writable ? undefined : ms,
+      unwritableTables: this.tableScanner.getTables(this.epoch, observation.isMulti),
       ...this.counts.last,
     };
   }

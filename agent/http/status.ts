@@ -50,6 +50,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     secondZone: report.secondZone,
     lossy: report.lossy,
     group: report.group,
+    unwritableTables: snapshot.unwritableTables,
     peers: report.peers,
     ready: input.ready,
     phase: input.foreign ?? report.phase,

@@ -27,6 +27,7 @@ export interface MysqldSnapshot {
   readonly waits?: AcknowledgementWaits;
   /** On a primary, what is blocking all writes, and since when in Unix milliseconds. */
   readonly blocked?: { readonly by: string; readonly since: number };
+  readonly unwritableTables?: MemberStatus["unwritableTables"];
   readonly externalAcknowledgers?: MemberStatus["externalAcknowledgers"];
   /** Not even the agents can write, because the member is not the primary. */
   readonly readOnly?: boolean;

@@ -18,6 +18,20 @@ import {
 
 export type MysqldState = "initialising" | "down" | "starting" | "running" | "rewinding" | "cloning";
 
+/** A number of tables, and the first few of them as `database.table`. */
+const TABLE_SAMPLE = objectSchema({ count: numberSchema, examples: listSchema(stringSchema) });
+export type TableSample = InferMessage<typeof TABLE_SAMPLE>;
+
+const UNWRITABLE_TABLES = objectSchema({
+  /** Tables with neither a primary key nor a unique key that can serve as one. */
+  withoutKey: maybe(TABLE_SAMPLE),
+  /** In multi-primary mode: tables that have a cascading foreign key. */
+  withCascade: maybe(TABLE_SAMPLE),
+  /** In multi-primary mode: the other parents and children of those tables. */
+  linkedToCascade: maybe(TABLE_SAMPLE),
+});
+export type UnwritableTables = InferMessage<typeof UNWRITABLE_TABLES>;
+
 const TABLESPACE_ENCRYPTION = objectSchema({
   /** The number of tablespaces that hold tables in plain text. */
   plain: numberSchema,
@@ -169,6 +183,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
       conflicts: numberSchema,
     }),
   ),
+  /** On a group's primary: the tables to which Group Replication rejects writes. Older agents omit this. */
+  unwritableTables: maybe(UNWRITABLE_TABLES),
   /** On the leader: all its peers, including unresponsive ones. */
   peers: maybe(listSchema(PEER_STATUS)),
   /**

@@ -26,6 +26,7 @@ import { buildKeyringConditions } from "./keyring";
 import { buildDataLostConditions, areAllVolumesEmpty, isQuorumLostToEmptyVolumes } from "./dataLoss";
 import { buildOutOfMemoryConditions } from "./mysqldExit";
 import { describeLostMember } from "./unresponsive";
+import { describeUnwritableTables } from "./unwritableTables";
 import { buildColocationCondition } from "./colocation";
 import { buildStartupConditions } from "./startup";
 import { buildSingleZoneCondition, buildZoneWaitCondition } from "./zones";
@@ -290,7 +291,12 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
     const details = each.join(", ");
     return falseCondition("Replicating", "Lagging", `Replication lag is too high: ${details}.`);
   }
-  return trueCondition("Replicating", "All members are ready and within the replication lag limit.");
+  // Replication itself is healthy, and a table may be meant only for reading, so the condition stays True.
+  const notes = describeUnwritableTables(members.leader?.unwritableTables);
+  return trueCondition(
+    "Replicating",
+    ["All members are ready and within the replication lag limit.", ...notes].join(" "),
+  );
 }
 
 /** Reports Stalled when pods are running but none of their agents responds. */

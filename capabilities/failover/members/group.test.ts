@@ -33,3 +33,25 @@ test.each([
     ).toBe(told);
   },
 );
+
+test("Replicating names the tables that the group cannot write, and the cluster stays ready", async () => {
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster({ topology: "group", group: { multiPrimary: true } });
+  const healthyMessage = harness.condition("Replicating").message;
+  const leader = harness.agents.members.get("shop-0")!;
+  const unwritableTables = {
+    withoutKey: { count: 20_000, examples: ["app.a", "app.b"] },
+    withCascade: { count: 1, examples: ["app.child"] },
+    linkedToCascade: { count: 1, examples: ["app.parent"] },
+  };
+  harness.agents.members.set("shop-0", { ...leader, unwritableTables });
+  await harness.run();
+  const { status, message } = harness.condition("Replicating");
+  expect(message).toContain("primary key: app.a, app.b and 19998 more. Add a primary key");
+  expect(message).toMatch(/foreign keys: app\.child\. .*: app\.parent\. .*spec\.group\.multiPrimary\.$/);
+  expect([status, harness.condition("Ready").status]).toEqual(["True", "True"]);
+
+  harness.agents.members.set("shop-0", { ...leader, unwritableTables: {} });
+  await harness.run();
+  expect(harness.condition("Replicating").message).toBe(healthyMessage);
+});
