@@ -16,6 +16,10 @@ const SCHEMA_ERRORS: ReadonlySet<number> = new Set([
   1418, 3161, 3763, 3822, 6125,
 ]);
 
+/** MySQL records ER_XA_REPLICATION_FILTERS for a partly filtered XA transaction, but applies it and continues. */
+const isWarning = (errno: number, status: SqlRow): boolean =>
+  errno === 3898 && status["Replica_SQL_Running"] === "Yes";
+
 const STATEMENT_TYPE =
   /Query: '\s*(GRANT|REVOKE|SET PASSWORD|(?:CREATE|ALTER|DROP|RENAME)(?: (?:TABLE|DATABASE|INDEX|USER|VIEW))?)\b/i;
 
@@ -25,7 +29,7 @@ const STATEMENT_TYPE =
  */
 export function parseApplierError(status: SqlRow, worker: SqlRow | undefined): ApplierError | undefined {
   const errno = Number(worker?.["errno"] ?? status["Last_SQL_Errno"] ?? 0);
-  if (errno === 0) return undefined;
+  if (errno === 0 || isWarning(errno, status)) return undefined;
   const text = String(worker?.["message"] ?? status["Last_SQL_Error"]);
   const gtid = /failed executing transaction '([0-9a-f-]{36}(?::[a-z_]\w*)?:\d+)'/.exec(text)?.[1];
   const subject = gtid === undefined ? "the applier" : `transaction ${gtid}`;

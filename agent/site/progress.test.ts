@@ -114,3 +114,10 @@ test.each([
     message: `transaction ${ERROR.gtid} failed with error ${errno}${description}`,
   });
 });
+
+test("the warning about a filtered XA transaction is an error only if the applier has stopped", () => {
+  const parse = (running: string) =>
+    parseApplierError({ Last_SQL_Errno: 3898, Replica_SQL_Running: running }, undefined);
+  expect(parse("Yes")).toBeUndefined();
+  expect(parse("No")?.message).toContain("3898");
+});
