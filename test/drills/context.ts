@@ -5,7 +5,6 @@ import { expect } from "vitest";
 import { applyManifests, kubectl } from "../../sandbox/kube";
 import { runInUserShell } from "../e2e/changes/userShell";
 import { patchClusterSpec } from "../e2e/members";
-import { HEALTHY_TIMEOUT_MS } from "../e2e/sharedCluster";
 import {
   checkDataConsistency,
   formatConsistencyReport,
@@ -21,6 +20,9 @@ import { waitFor } from "../kit/waits";
 import { getAlertKey } from "./alertObserver";
 import { BASE_SPEC, DRILL_CLUSTER_NAME, parseAlertKey, type InstanceCount } from "./drill";
 import { readRunbookCommands, substituteRunbookNames, type RunbookPart } from "./runbook";
+
+/** Allows for several clusters that start at once on two cores. */
+const WAIT_TIMEOUT_MS = 270_000;
 
 export class DrillContext {
   readonly cluster: ClusterRef;
@@ -143,7 +145,7 @@ export class DrillContext {
 
   /** Polls until `probe` returns true. It may return a description of what is missing instead of false. */
   async waitUntil(what: string, probe: () => Promise<boolean | string>): Promise<void> {
-    await waitFor(what, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+    await waitFor(what, { deadlineMs: WAIT_TIMEOUT_MS, everyMs: 1_000 }, async () => {
       const answer = await probe();
       return answer === true ? { value: undefined } : String(answer);
     });
@@ -154,7 +156,7 @@ export class DrillContext {
   async startWriter(ref = this.cluster): Promise<void> {
     await this.stopWriter();
     this.writer = await WriteLoadGenerator.start(ref, { writers: 1, pauseMs: 250 });
-    await this.writer.waitForCommit(0, HEALTHY_TIMEOUT_MS);
+    await this.writer.waitForCommit(0, WAIT_TIMEOUT_MS);
   }
 
   async stopWriter(): Promise<void> {

@@ -70,10 +70,11 @@ export class DrillRunner {
     }
   }
 
-  /** Returns the namespace of the previous drill's cluster if it suits this drill, and otherwise deletes it. */
+  /** Returns the namespace of an earlier drill's cluster. A cluster of the wrong size is deleted instead. */
   private async takeIdleCluster({ drill, instances }: DrillRun): Promise<string | undefined> {
+    if (needsNewCluster(drill)) return undefined;
     const idle = this.idleClusters.pop();
-    if (idle?.instances === instances && !needsNewCluster(drill)) return idle.namespace;
+    if (idle?.instances === instances) return idle.namespace;
     if (idle) await deleteNamespaces([idle.namespace]);
     return undefined;
   }
