@@ -352,7 +352,7 @@ export function onLeaderStalled(state: RaftState, input: RaftStepInput): RaftSte
   if (isWaitingForOtherZone(state, input.now)) return withoutActions(state);
   return stepDownAndTransferLeadership(
     state,
-    { cause: "stalled", reason: "replicas did not acknowledge its commits in time" },
+    { cause: "stalled", reason: "its commits waited too long for its disk or for replicas" },
     input,
   );
 }

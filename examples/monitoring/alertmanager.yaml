@@ -43,7 +43,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="PorpoiseVolumeNearlyFull"
     target_matchers:
-      - alertname=~"PorpoiseVolumeFullSoon|PorpoiseMemberDown"
+      - alertname=~"PorpoiseVolumeFullSoon|PorpoiseMemberDown|PorpoiseMemberRestarting"
     equal:
       - namespace
       - cluster

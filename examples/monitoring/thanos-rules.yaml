@@ -233,7 +233,7 @@ groups:
           page: docs/storage.md#when-a-volume-fills-up
           runbook_url: docs/runbooks.md#porpoisevolumefullsoon
       - alert: PorpoiseVolumeNearlyFull
-        expr: porpoise_volume_free_bytes / porpoise_volume_size_bytes < 0.1
+        expr: porpoise_volume_free_bytes / porpoise_volume_size_bytes < 0.1 or last_over_time(porpoise_volume_free_bytes[1h]) / last_over_time(porpoise_volume_size_bytes[1h]) < 0.1 and porpoise_agent_up == 0
         for: 5m
         labels:
           severity: critical

@@ -44,7 +44,11 @@ const INHIBITIONS: readonly Inhibition[] = [
   },
   { cause: "BackupFailed", consequences: ["BackupOverdue", "NeverBackedUp"], scope: "cluster" },
   { cause: "ReplicaClusterStalled", consequences: ["ReplicaClusterBehind"], scope: "cluster" },
-  { cause: "VolumeNearlyFull", consequences: ["VolumeFullSoon", "MemberDown"], scope: "member" },
+  {
+    cause: "VolumeNearlyFull",
+    consequences: ["VolumeFullSoon", "MemberDown", "MemberRestarting"],
+    scope: "member",
+  },
   { cause: "MemberRestarting", consequences: ["MemberDown"], scope: "member" },
   { cause: "MemberRestarting", consequences: ["ManyFailovers", "WritesMissTheirGoal"], scope: "cluster" },
   { cause: "Diverged", consequences: ["ReplicationStopped", "ReplicaBehind"], scope: "member" },

@@ -280,7 +280,8 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseVolumeNearlyFull",
     severity: "critical",
-    expr: `porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of} < 0.1`,
+    // A full disk keeps restarting the agent. Its last report counts meanwhile, or the delay would never elapse.
+    expr: `porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of} < 0.1 or last_over_time(porpoise_volume_free_bytes{$of}[1h]) / last_over_time(porpoise_volume_size_bytes{$of}[1h]) < 0.1 and porpoise_agent_up{$of} == 0`,
     for: "5m",
     summary: `The data volume of member ${MEMBER} has only {{ $value | humanizePercentage }} free space.`,
     remedy: "Increase spec.storage.size now. MySQL stops when the volume is full.",

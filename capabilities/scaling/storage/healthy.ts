@@ -65,10 +65,14 @@ export function buildStorageHealthyCondition(facts: ClusterStatusContext): Condi
   return falseCondition("StorageHealthy", reason, texts.join(" "));
 }
 
-/** A restarting instance reports no disk usage, which does not mean that its volume has free space again. */
+/**
+ * An instance reports no disk usage while it restarts, or while a full disk keeps its agent from running. That
+ * does not mean that its volume has free space again.
+ */
 function reportFreeSpace(facts: ClusterStatusContext): ConditionFinding {
   const { reason, message = "" } = findClusterCondition(facts.cluster.status, "StorageHealthy") ?? {};
-  const isUnknown = listRestartingInstances(facts).some(({ member }) => member?.disk === undefined);
+  const lacksUsage = ({ member }: ObservedInstance): boolean => member?.disk === undefined;
+  const isUnknown = listRestartingInstances(facts).some(lacksUsage) || facts.members.all.every(lacksUsage);
   return isUnknown && (reason === "Filling" || reason === "Full")
     ? falseCondition("StorageHealthy", reason, message)
     : trueCondition("StorageHealthy", "All volumes have enough free space.");

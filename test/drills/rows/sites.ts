@@ -26,8 +26,8 @@ const CREATE_REPLICA_CLUSTER: DrillStage = {
     const west = getWest(drill);
     drill.survivors = [drill.cluster, west];
     await drill.applyCluster({ replicaOf: { cluster: drill.cluster.name } }, west);
-    await waitUntilReplicating(west);
     await drill.waitUntilHealthy(west);
+    await waitUntilReplicating(west);
     await drill.waitUntilMonitored(west);
   },
   alerts: [],

@@ -105,6 +105,13 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
     fires: ["MemberDown"],
   },
   "a disk is full": { series: { [ofMember("volume_free_bytes", 1)]: "0x#" }, fires: ["VolumeNearlyFull"] },
+  "a full disk keeps restarting the agent": {
+    series: {
+      [ofMember("volume_free_bytes", 1)]: "0x4 stale ".repeat(7).trim(),
+      [ofMember("agent_up", 1)]: "1x4 0 ".repeat(7).trim(),
+    },
+    fires: ["VolumeNearlyFull", "MemberRestarting"],
+  },
   "the archive is stuck": {
     series: { [ofCluster("archive_lag_seconds")]: "0+30x#" },
     fires: ["ArchiveBehind"],

@@ -288,3 +288,11 @@ test.each([
     event === undefined ? [] : [event],
   );
 });
+
+test("StorageHealthy stays Full while the full disk keeps the only agent from responding", () => {
+  const full = { type: "StorageHealthy", status: "False", reason: "Full", message: "shop-0 is 99% full." };
+  const status = { term: 3, conditions: [{ ...full, lastTransitionTime: "" }] } as NonNullable<ClusterStatus>;
+  const observed = { instances: instances("silent"), tls, options: {} };
+  const after = computeTestClusterStatus({ ...buildSampleCluster(), status }, { ...input, observed });
+  expect(after.conditions?.find(({ type }) => type === full.type)).toMatchObject(full);
+});
