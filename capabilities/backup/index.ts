@@ -33,7 +33,7 @@ export const backupCapability: CapabilityDefinition = {
   setUp({ kube, log, settings, now, clusters, hasRecordChanged }) {
     const book = new BackupHistoryCache();
     const archives = new ArchiveProgressCache();
-    const isNeeded = createRequiredBackupCheck(archives, clusters.getCached);
+    const isNeeded = createRequiredBackupCheck(archives, clusters.getCached, now);
     const backups = {
       open: createOpenBackupIndex(clusters.allowsNamespace),
       book,

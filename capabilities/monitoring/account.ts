@@ -61,6 +61,11 @@ export function buildMonitoringAccounts({
   ];
 }
 
+/** In copied data, the account belongs to a MySQLUser that is named after the original cluster. */
+const isIndependentCopy = ({ spec: { bootstrap, storage, replicaOf } }: DefaultedCluster): boolean =>
+  replicaOf === undefined &&
+  (bootstrap?.restore ?? bootstrap?.clone?.cluster ?? storage.dataSource) !== undefined;
+
 function buildAccount(
   cluster: DefaultedCluster,
   name: string,
@@ -77,6 +82,13 @@ function buildAccount(
       labels: buildClusterLabels(clusterName, "exporter"),
       ownerReferences: [buildClusterOwnerReference(cluster)],
     },
-    spec: { cluster: clusterName, name: user, require: "ssl", rotate: ROTATION_INTERVAL, grants },
+    spec: {
+      cluster: clusterName,
+      name: user,
+      require: "ssl",
+      rotate: ROTATION_INTERVAL,
+      grants,
+      ...(isIndependentCopy(cluster) && { adopt: true }),
+    },
   };
 }

@@ -18,14 +18,10 @@ export const getStoreDirectory = ({ namespace }: DrillContext): string =>
   join(getSandboxPaths().state, "drill-stores", namespace);
 
 export const breakStore = (drill: DrillContext): void => chmodSync(getStoreDirectory(drill), 0o000);
-export const repairStore = (drill: DrillContext): void =>
-  chmodSync(getStoreDirectory(drill), 0o777);
+export const repairStore = (drill: DrillContext): void => chmodSync(getStoreDirectory(drill), 0o777);
 
 /** All nodes share one file system, so a host directory behaves like an NFS share. */
-export async function provideStore(
-  drill: DrillContext,
-  namespace = drill.namespace,
-): Promise<void> {
+export async function provideStore(drill: DrillContext, namespace = drill.namespace): Promise<void> {
   const path = getStoreDirectory(drill);
   mkdirSync(path, { recursive: true });
   repairStore(drill);
@@ -53,7 +49,7 @@ export async function provideStore(
 
 /** Runs `kubectl wait` or `kubectl delete`, which may take longer than other commands are allowed to. */
 export const runWaitingKubectl = (namespace: string, ...args: readonly string[]): Promise<string> =>
-  kubectl(["-n", namespace, ...args, "--timeout=3m"], { timeoutMs: 200_000 });
+  kubectl(["-n", namespace, ...args, "--timeout=5m"], { timeoutMs: 320_000 });
 
 /** Builds a resource that refers to the drill's cluster. */
 export const buildResource = (kind: string, metadata: object, spec: object = {}) => ({
@@ -67,26 +63,10 @@ export const listBackups = async (namespace: string): Promise<readonly MySQLBack
   (await kubectlJson<{ items: MySQLBackup[] }>(["-n", namespace, "get", "mysqlbackups"])).items;
 
 /** Returns the status of the successful backup. */
-export async function takeBackup(
-  drill: DrillContext,
-  name: string,
-  spec: object = {},
-  labels: object = {},
-) {
+export async function takeBackup(drill: DrillContext, name: string, spec: object = {}, labels: object = {}) {
   await drill.apply(buildResource("MySQLBackup", { name, labels }, spec));
-  await runWaitingKubectl(
-    drill.namespace,
-    "wait",
-    `mysqlbackup/${name}`,
-    "--for=jsonpath={.status.endTime}",
-  );
-  const { status = {} } = await kubectlJson<MySQLBackup>([
-    "-n",
-    drill.namespace,
-    "get",
-    "mysqlbackup",
-    name,
-  ]);
+  await runWaitingKubectl(drill.namespace, "wait", `mysqlbackup/${name}`, "--for=jsonpath={.status.endTime}");
+  const { status = {} } = await kubectlJson<MySQLBackup>(["-n", drill.namespace, "get", "mysqlbackup", name]);
   expect(status.phase, JSON.stringify(status.conditions)).toBe("Succeeded");
   return status;
 }

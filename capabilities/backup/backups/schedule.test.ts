@@ -6,6 +6,7 @@ import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule, MySQLBackupScheduleSpec } from "../../../api/kinds/mysqlbackupschedule";
 import { KubeError } from "../../../lib/kube/port";
 import { BackupTestHarness } from "../../../test/kit/controller/backupHarness";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { parseCronSchedule } from "../../../api/kinds/cronSchedule";
 import { decideBackupSchedule, computeBackupOverdueCutoff } from "./schedule";
 
@@ -211,6 +212,7 @@ describe("the schedule controller", () => {
   });
 
   test("deletes expired backups and reports the time of the last success", async () => {
+    w.kube.put(buildSampleCluster());
     w.kube.put(schedule({ keep: { last: 1 } }, { observedGeneration: 1, nextRun: "2026-11-22T02:30:00Z" }));
     for (const backup of [backupOnDay(18), backupOnDay(17)]) {
       const labels = { "porpoise.dev/schedule": "nightly" };

@@ -20,16 +20,8 @@ export const ACCOUNT_DRILLS: readonly Drill[] = [
       },
     ],
     async recover(drill) {
-      await drill.kubectl(
-        "patch",
-        "mysqluser",
-        "renamed",
-        "--type=merge",
-        '--patch={"spec":{"adopt":true}}',
-      );
-      expect(await canLogIn(drill.cluster, await waitForPassword(drill.namespace, "renamed"))).toBe(
-        true,
-      );
+      await drill.kubectl("patch", "mysqluser", "renamed", "--type=merge", '--patch={"spec":{"adopt":true}}');
+      expect(await canLogIn(drill.cluster, await waitForPassword(drill.namespace, "renamed"))).toBe(true);
       await drill.kubectl("delete", "mysqluser/renamed", "mysqldatabase/orders");
     },
     isClusterReusable: true,
@@ -47,15 +39,9 @@ export const ACCOUNT_DRILLS: readonly Drill[] = [
             app: { password },
           };
           for (const [secret, stringData] of Object.entries(changes))
-            await drill.kubectl(
-              "patch",
-              "secret",
-              `shop-${secret}`,
-              "-p",
-              JSON.stringify({ stringData }),
-            );
-          // This pod starts with passwords that its data and the other members do not know yet.
-          await drill.kubectl("delete", "pod", `shop-${drill.instances - 1}-0`);
+            await drill.kubectl("patch", "secret", `shop-${secret}`, "-p", JSON.stringify({ stringData }));
+          // This pod starts with passwords that the others do not know yet. Deleting an only pod would be an outage.
+          if (drill.instances > 1) await drill.kubectl("delete", "pod", "shop-2-0");
           await drill.waitUntil("the new password", () => canLogIn(drill.cluster, password, "app"));
           await drill.waitUntilHealthy();
           await drill.startWriter();

@@ -58,7 +58,7 @@ export class BackupTestHarness extends JobTestHarness {
     this.archives = new ArchiveProgressCache();
     const { archives } = this;
     const getCluster = () => this.kube.find<MySQLCluster>("MySQLCluster retail/shop") ?? null;
-    const isNeeded = createRequiredBackupCheck(archives, getCluster);
+    const isNeeded = createRequiredBackupCheck(archives, getCluster, () => new Date(this.nowMs));
     const known = { open: this.open, book: this.book, rules, isNeeded, getCluster };
     this.ports = {
       ...createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs),
