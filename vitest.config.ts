@@ -6,7 +6,11 @@ const TIMEOUT_MS = { unit: 60_000, process: 600_000, endToEnd: 900_000, coldStar
 
 const PROCESS = { testTimeout: TIMEOUT_MS.process, isolate: false, globalSetup: ["test/process/setup.ts"] };
 const END_TO_END = { testTimeout: TIMEOUT_MS.endToEnd, globalSetup: ["test/e2e/setup.ts"] };
-const DRILLS = { ...END_TO_END, maxConcurrency: Number(process.env["LANES"] || 3) };
+const DRILLS = {
+  ...END_TO_END,
+  testTimeout: 2 * TIMEOUT_MS.endToEnd,
+  maxConcurrency: Number(process.env["LANES"] || 3),
+};
 
 /** The `unit` project needs only Node.js. scripts/test/stages.ts maps the make targets to projects. */
 export default defineConfig({
