@@ -68,7 +68,7 @@ const rules = [
   allowOnly("agent/supervisor/", []),
   allowOnly("agent/raft/", BASE),
   allowOnly("agent/group/", BASE),
-  allowOnly("workloads/(backup|link|migration)/", [...BASE, "lib/keyring/"]),
+  allowOnly("workloads/(backup|binlogGateway|link|migration)/", [...BASE, "lib/keyring/"]),
   ...["backup/store", "backup/catalog", "metrics", "proxy"].map((folder) =>
     allowOnly(`workloads/${folder}/`, BASE),
   ),
