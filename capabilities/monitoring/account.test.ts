@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { MySQLUser } from "../../api/kinds/mysqluser";
 import { buildSampleCluster } from "../../test/kit/controller/fakes";
-import type { DefaultedCluster } from "../core/cluster/cluster";
 import { buildMonitoringAccounts } from "./account";
 
 test.each<[string, true | undefined, MySQLClusterSpec]>([
@@ -11,7 +10,7 @@ test.each<[string, true | undefined, MySQLClusterSpec]>([
   ["a cluster from a snapshot", true, { storage: { dataSource: { name: "snapshot" } } }],
   ["a new cluster", undefined, {}],
 ])("the exporter's MySQLUser in %s has adopt: %s", (_title, adopt, spec) => {
-  const cluster = buildSampleCluster(spec) as DefaultedCluster;
+  const cluster = buildSampleCluster(spec);
   const users = buildMonitoringAccounts({ cluster, wanted: {}, isCertified: false }) as MySQLUser[];
   expect(users.map((user) => user.spec.adopt)).toEqual([adopt]);
 });

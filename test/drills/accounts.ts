@@ -14,22 +14,12 @@ export const declareAccount = (drill: DrillContext, namespace = drill.namespace)
 
 /** Waits until every declared account and database is ready, and returns the password of one MySQLUser. */
 export async function waitForPassword(namespace: string, resource = "orders"): Promise<string> {
-  await runWaitingKubectl(
-    namespace,
-    "wait",
-    "mysqlusers,mysqldatabases",
-    "--all",
-    "--for=condition=Ready",
-  );
+  await runWaitingKubectl(namespace, "wait", "mysqlusers,mysqldatabases", "--all", "--for=condition=Ready");
   return (await readSecret(namespace, `${resource}-mysql`))["password"] ?? "";
 }
 
 /** @throws Error if the login on the primary fails for another reason than the password. */
-export async function canLogIn(
-  ref: ClusterRef,
-  password: string,
-  user = "orders",
-): Promise<boolean> {
+export async function canLogIn(ref: ClusterRef, password: string, user = "orders"): Promise<boolean> {
   const primary = (await readCluster(ref))?.status?.primary;
   const pod = (await readInstancePods(ref)).find(({ instance }) => instance === primary);
   const credentials = { ...(await readApplicationCredentials(ref)), user, password, database: "" };

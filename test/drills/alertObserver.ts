@@ -5,7 +5,7 @@ import { CLUSTER_ALERTS } from "../../capabilities/monitoring/rules/clusters";
 import { INSTALLATION_ALERTS } from "../../capabilities/monitoring/rules/installation";
 import type { AlertNotification, AlertmanagerAlert } from "../kit/monitoring/alertmanager";
 import { waitFor } from "../kit/waits";
-import { formatAlertKey, parseAlertKey } from "./drill";
+import { formatAlertKey, parseAlertKey } from "./drillCluster";
 import type { DrillMonitoring } from "./monitoring";
 import { SCRAPE_INTERVAL_SECONDS, SHORTENING_FACTOR } from "./shortenRules";
 

@@ -8,7 +8,7 @@ import { getSandboxPaths } from "../../sandbox/config";
 import { applyManifests, kubectl, kubectlJson } from "../../sandbox/kube";
 import { readCluster } from "../kit/cluster/read";
 import type { DrillContext } from "./context";
-import { DRILL_CLUSTER_NAME } from "./drill";
+import { DRILL_CLUSTER_NAME } from "./drillCluster";
 
 const stores = [{ name: "main", pvc: { claimName: "backups" } }];
 export const WITH_ARCHIVE = { backup: { stores, archive: { interval: "5s" } } };

@@ -18,7 +18,7 @@ import type { AlertmanagerAlert } from "../kit/monitoring/alertmanager";
 import type { TestPrometheus } from "../kit/monitoring/prometheus";
 import { waitFor } from "../kit/waits";
 import { getAlertKey } from "./alertObserver";
-import { BASE_SPEC, DRILL_CLUSTER_NAME, parseAlertKey, type InstanceCount } from "./drill";
+import { BASE_SPEC, DRILL_CLUSTER_NAME, parseAlertKey, type InstanceCount } from "./drillCluster";
 import { readRunbookCommands, substituteRunbookNames, type RunbookPart } from "./runbook";
 
 /** Allows for several clusters that start at once on two cores. */

@@ -1,7 +1,8 @@
 /** Checks that the drills cover the shipped alerts. */
 import { expect, test } from "vitest";
 import { SHIPPED_ALERTS } from "./alertObserver";
-import { listExpectedAlerts, parseAlertKey } from "./drill";
+import { listExpectedAlerts } from "./drill";
+import { parseAlertKey } from "./drillCluster";
 import { DRILLS } from "./rows";
 import { selectDrillRuns } from "./selection";
 import { UNDRILLED_ALERTS } from "./undrilledAlerts";

@@ -1,7 +1,7 @@
 /** The row type of the disaster drills (docs/testing.md#disaster-drills). */
 import type { DrillContext } from "./context";
+import type { InstanceCount } from "./drillCluster";
 
-export type InstanceCount = 1 | 3;
 type PerSize<T> = T | ((instances: InstanceCount) => T);
 type DrillAction = (context: DrillContext) => Promise<unknown>;
 
@@ -43,23 +43,3 @@ export interface Drill {
 
 export const listExpectedAlerts = ({ alerts }: DrillStage, instances: InstanceCount): readonly string[] =>
   typeof alerts === "function" ? alerts(instances) : alerts;
-
-/** The runbooks use this name in their commands. */
-export const DRILL_CLUSTER_NAME = "shop";
-
-export function parseAlertKey(key: string): { readonly alert: string; readonly cluster: string } {
-  const [alert = "", cluster = DRILL_CLUSTER_NAME] = key.split("@");
-  return { alert, cluster };
-}
-
-export const formatAlertKey = (alert: string, cluster = DRILL_CLUSTER_NAME): string =>
-  cluster === DRILL_CLUSTER_NAME ? alert : `${alert}@${cluster}`;
-
-/** Small instances that hold no election merely because several drills share the CPU. */
-export const BASE_SPEC = {
-  monitoring: {},
-  resources: { requests: { cpu: "20m", memory: "1Gi" } },
-  storage: { size: "1Gi" },
-  config: { innodb_buffer_pool_size: "128M", innodb_redo_log_capacity: "64M" },
-  failover: { heartbeat: "500ms", electionTimeout: "5s" },
-} as const;

@@ -1,5 +1,6 @@
 /** Expands the table of drills into runs, and orders them. */
-import type { Drill, InstanceCount } from "./drill";
+import type { Drill } from "./drill";
+import type { InstanceCount } from "./drillCluster";
 
 export interface DrillRun {
   /** The drill's name and its number of instances, as in `total-loss-3`. */

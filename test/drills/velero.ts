@@ -7,9 +7,9 @@ import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 
 const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/velero.md"), "utf8").replace(/\\\n\s*/g, "");
 
-const [beforeCluster = "", afterCluster = ""] = [
-  ...PAGE.matchAll(/--include-resources (\S+)/g),
-].map(([, list]) => list);
+const [beforeCluster = "", afterCluster = ""] = [...PAGE.matchAll(/--include-resources (\S+)/g)].map(
+  ([, list]) => list,
+);
 const RESOURCES_BY_STEP = { beforeCluster, cluster: "mysqlclusters", afterCluster };
 export const COPIED_RESOURCES = Object.values(RESOURCES_BY_STEP).join();
 
@@ -20,10 +20,7 @@ export const buildAdoptionCommand = (clusterId: string): string =>
 export async function copyObjects(source: string) {
   const copies = new Map<string, readonly KubeObject[]>();
   for (const [step, resources] of Object.entries(RESOURCES_BY_STEP))
-    copies.set(
-      step,
-      (await kubectlJson<{ items: KubeObject[] }>(["-n", source, "get", resources])).items,
-    );
+    copies.set(step, (await kubectlJson<{ items: KubeObject[] }>(["-n", source, "get", resources])).items);
   return async (step: keyof typeof RESOURCES_BY_STEP, namespace: string): Promise<void> => {
     const items = (copies.get(step) ?? []).map((object) => {
       const { name, annotations, finalizers } = object.metadata;

@@ -21,20 +21,14 @@ const ARCHIVE_LAG_LIMIT_MS = 300_000;
 
 async function applySchedule(drill: DrillContext, name: string, spec: object): Promise<void> {
   await drill.apply(buildResource("MySQLBackupSchedule", { name }, spec));
-  await runWaitingKubectl(
-    drill.namespace,
-    "wait",
-    `mysqlbackupschedule/${name}`,
-    "--for=condition=Ready",
-  );
+  await runWaitingKubectl(drill.namespace, "wait", `mysqlbackupschedule/${name}`, "--for=condition=Ready");
 }
 
 /** Its backups wait for a store that the cluster does not have, so they neither fail nor succeed. */
 const applyBlockedSchedule = (drill: DrillContext): Promise<void> =>
   applySchedule(drill, "often", { schedule: EVERY_MINUTE, template: { store: "missing" } });
 
-const deleteSchedule = (drill: DrillContext) =>
-  drill.kubectl("delete", "mysqlbackupschedule", "often");
+const deleteSchedule = (drill: DrillContext) => drill.kubectl("delete", "mysqlbackupschedule", "often");
 
 export const BACKUP_DRILLS: readonly Drill[] = [
   {
@@ -98,9 +92,8 @@ export const BACKUP_DRILLS: readonly Drill[] = [
           await drill.waitUntil(
             "two failed backups",
             async () =>
-              (await listBackups(drill.namespace)).filter(
-                ({ status }) => status?.phase === "Failed",
-              ).length >= 2,
+              (await listBackups(drill.namespace)).filter(({ status }) => status?.phase === "Failed")
+                .length >= 2,
           );
         },
         alerts: ["PorpoiseBackupFailed"],

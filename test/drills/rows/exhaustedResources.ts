@@ -4,7 +4,8 @@ import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/csi";
 import { fillVolume } from "../../../sandbox/faults";
 import { readInstancePods } from "../../kit/cluster/read";
 import type { DrillContext } from "../context";
-import { BASE_SPEC, type Drill } from "../drill";
+import type { Drill } from "../drill";
+import { BASE_SPEC } from "../drillCluster";
 import { connectToMember } from "../members";
 
 const MIB = 2 ** 20;

@@ -23,9 +23,7 @@ import { buildAdoptionCommand, COPIED_RESOURCES, copyObjects } from "../velero";
 
 /** Applies an operation as Flux does. */
 function applyFromGit(namespace: string, type: string): Promise<string> {
-  const input = JSON.stringify(
-    buildResource("MySQLOperation", { name: type, namespace }, { type }),
-  );
+  const input = JSON.stringify(buildResource("MySQLOperation", { name: type, namespace }, { type }));
   return kubectl(["apply", "--server-side", "--field-manager=kustomize-controller", "-f", "-"], {
     input,
   });
@@ -34,14 +32,7 @@ function applyFromGit(namespace: string, type: string): Promise<string> {
 async function waitForResult(namespace: string, name: string): Promise<string> {
   const operation = `mysqloperation/${name}`;
   await runWaitingKubectl(namespace, "wait", operation, "--for=jsonpath={.status.completionTime}");
-  return kubectl([
-    "-n",
-    namespace,
-    "get",
-    operation,
-    "-o",
-    "jsonpath={.status.phase}: {.status.result}",
-  ]);
+  return kubectl(["-n", namespace, "get", operation, "-o", "jsonpath={.status.phase}: {.status.result}"]);
 }
 
 /** Deletes the namespace, and returns the cluster's place in a new one that has the same store. */
@@ -77,10 +68,7 @@ async function restoreObjectsWithDataFromStore(drill: DrillContext): Promise<voi
   const ref = await replaceNamespace(drill);
   const { namespace } = ref;
   await restoreObjects("beforeCluster", namespace);
-  await drill.applyCluster(
-    { ...WITHOUT_ARCHIVE, bootstrap: { restore: { store: "main", path } } },
-    ref,
-  );
+  await drill.applyCluster({ ...WITHOUT_ARCHIVE, bootstrap: { restore: { store: "main", path } } }, ref);
   await restoreObjects("afterCluster", namespace);
   await drill.shell(buildAdoptionCommand(path.split("/")[0] ?? ""), namespace);
   await drill.waitUntilHealthy(ref);

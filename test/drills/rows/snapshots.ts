@@ -24,10 +24,7 @@ const takeSnapshot = (drill: DrillContext, name: string) =>
 
 async function growVolumes(drill: DrillContext): Promise<void> {
   await drill.patchSpec({ storage: { size: GROWN_SIZE } });
-  const claims = Array.from(
-    { length: drill.instances },
-    (_, ordinal) => `pvc/data-shop-${ordinal}-0`,
-  );
+  const claims = Array.from({ length: drill.instances }, (_, ordinal) => `pvc/data-shop-${ordinal}-0`);
   await runWaitingKubectl(
     drill.namespace,
     "wait",
@@ -38,11 +35,7 @@ async function growVolumes(drill: DrillContext): Promise<void> {
 
 async function restoreSnapshots(drill: DrillContext): Promise<void> {
   await drill.apply(
-    buildResource(
-      "MySQLBackupSchedule",
-      { name: "yearly" },
-      { schedule: "0 0 1 1 *", keep: { last: 1 } },
-    ),
+    buildResource("MySQLBackupSchedule", { name: "yearly" }, { schedule: "0 0 1 1 *", keep: { last: 1 } }),
   );
   const base = await takeSnapshot(drill, "base");
   await takeSnapshot(drill, "expired");
@@ -54,12 +47,7 @@ async function restoreSnapshots(drill: DrillContext): Promise<void> {
 
   // The oldest snapshot is kept because the archive needs it.
   await drill.waitUntil("retention", async () => (await listBackups(drill.namespace)).length === 2);
-  const snapshots = await drill.kubectl(
-    "get",
-    "volumesnapshots",
-    "-o",
-    "jsonpath={.items[*].metadata.name}",
-  );
+  const snapshots = await drill.kubectl("get", "volumesnapshots", "-o", "jsonpath={.items[*].metadata.name}");
   expect(snapshots.trim().split(" ")).toEqual([base.snapshot, grown.snapshot]);
   await deleteCluster(drill.cluster);
 
