@@ -117,7 +117,7 @@ export const ANNOTATION = {
   templateHeld: "porpoise.dev/template-held",
   /** On the proxy Deployment: the cluster ID that its pods have followed an in-place restore to. */
   restoredClusterId: "porpoise.dev/restored-cluster-id",
-  /** On a StatefulSet whose ephemeral storage was changed by release 0.4.0 or later. */
+  /** On a StatefulSet, or the pod of a recreated one: a change of ephemeral storage restarts the pod. */
   ephemeralStorageChanged: "porpoise.dev/ephemeral-storage-changed",
   /** On a MySQLCluster with scheduled hours: whether the last scheduled action was a start or a stop. */
   hours: "porpoise.dev/hours",

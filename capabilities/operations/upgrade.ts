@@ -133,9 +133,15 @@ const listDataInstances = ({ members }: OperationSituation): readonly ObservedIn
 const listRestartedInstances = (situation: OperationSituation): readonly ObservedInstance[] =>
   listDataInstances(situation).filter((one) => !isImageUpgradePending(one));
 
+/** An upgrade to the running version has no reason to run restarts that wait for a maintenance window. */
+const changesNothing = (situation: OperationSituation): boolean =>
+  !isMajor(situation) &&
+  matchesSpec(situation, getPreviousFields(situation)) &&
+  !situation.members.all.some(isImageUpgradePending);
+
 const isRolledOut = (situation: OperationSituation): boolean =>
   isRequestInSpec(situation) &&
-  planRollingRestart(situation.members.all).outdated.size === 0 &&
+  (changesNothing(situation) || planRollingRestart(situation.members.all).outdated.size === 0) &&
   situation.members.all.every((one) => describeReadinessWait(one, situation) === undefined);
 
 function next(situation: UpgradeSituation): OperationDecision<WriteVersion> {
@@ -197,7 +203,7 @@ function trackRollout(situation: UpgradeSituation): OperationDecision<WriteVersi
     failure === undefined
       ? (cluster.status?.rollout?.waitingFor ?? unready ?? "the next restart")
       : `an instance to recover (${failure})`;
-  return { steps: currentSteps, waitsFor, awaitsRollout: true };
+  return { steps: currentSteps, waitsFor, ...(!changesNothing(situation) && { awaitsRollout: true }) };
 }
 
 /** Allows for a brief registry outage. */

@@ -1,6 +1,6 @@
 /** Shrunk sequences that once broke a rule. Unlike seeds, they stay the same when the generator changes. */
 import { expect, test } from "vitest";
-import { edit, type Command, type Wait } from "./commands";
+import { edit, revert, type Command, type Wait } from "./commands";
 import { INITIAL_SPECS } from "./environment";
 import type { Fields } from "./schema";
 import { runSequence } from "./sequences";
@@ -53,6 +53,25 @@ test.each<[string, Fields, Command[]]>([
     "cancelling a reconfigure operation announces the restart that rolls it back",
     ONE,
     [edit("MySQLOperation.reconfigure.config", { innodb_read_io_threads: 2 }, 4)],
+  ],
+  [
+    "an upgrade to the running version runs no restart that waits for a window",
+    { ...ONE, maintenance: { restarts: "window", windows: [{ schedule: "0 3 29 2 *", duration: "1h" }] } },
+    [edit("MySQLOperation.upgrade.version", "9.7", 0), change("resources.requests.ephemeral-storage", "1Gi")],
+  ],
+  [
+    "an ephemeral storage request reaches a pod whose StatefulSet is being recreated",
+    THREE,
+    [
+      mistake("storage.storageClass", "absent"),
+      mistake("witness.pod.initContainers", [
+        { name: "prepare", image: "mysql:9.7", command: ["sh", "-c", "exit 1"] },
+      ]),
+      revert(),
+      revert(0),
+      change("resources.requests.ephemeral-storage", "1Gi"),
+      change("resources.limits.memory", "2Gi"),
+    ],
   ],
 ])("%s", async (_, spec, commands) => {
   const { administrator, violation } = await runSequence(QUICK_FORM, spec, commands);

@@ -147,8 +147,16 @@ export function hasSeenDiskChange(existing: StatefulSet | undefined, wanted: Con
   );
 }
 
+/** Checks whether a release before 0.4.0 left the pod with other ephemeral storage than its template. */
+export const hasIgnoredDiskChange = (set: StatefulSet, pod: Pod): boolean =>
+  set.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] === undefined &&
+  hasSeenDiskChange(set, getRequestedPodResources(pod) ?? {});
+
+/** The pod has the annotation if its StatefulSet was recreated (storage/template.ts). */
 const needsRestartForDisk = ({ existing, wanted }: ResizeInput, pod: Pod): boolean =>
-  describeDisk(getRequestedPodResources(pod)) !== describeDisk(wanted) && hasSeenDiskChange(existing, wanted);
+  describeDisk(getRequestedPodResources(pod)) !== describeDisk(wanted) &&
+  (hasSeenDiskChange(existing, wanted) ||
+    pod.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] !== undefined);
 
 /** Ephemeral storage cannot be resized and may be missing from the status, so it is taken from the spec. */
 function withEphemeralStorage(

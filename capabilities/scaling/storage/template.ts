@@ -8,12 +8,13 @@ import { resourceNames } from "../../../api/kinds/names";
 import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
 import { isClaimTemplateOutdated } from "../../core/cluster/dataClaim";
 import type { ObservedInstance } from "../../core/cluster/instance";
+import { hasIgnoredDiskChange } from "../../core/cluster/podResize";
 import { releaseVolumeOwnership } from "../../core/cluster/volumes";
 import { describeDisruptionWait } from "../../core/run/disruption";
 import type { ReconcileContext } from "../../core/run/context";
 import type { VolumeState } from "../../core/run/observed";
 import { getChangedStorageClass, getTemplateStorageClass } from "./move";
-import { toObjectRef, type KubeObject, type StatefulSet } from "../../../lib/kube/objects";
+import { toObjectRef, type KubeObject, type Pod, type StatefulSet } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 
 /** Recreates at most one StatefulSet per reconcile. Call this after observing the volumes. */
@@ -67,17 +68,25 @@ async function renewTemplate(
   return true;
 }
 
-/** Without its record, a pod that was resized in place would look outdated and be restarted. */
-async function copyResizeRecordToPod(kube: KubeClient, { metadata }: StatefulSet): Promise<void> {
-  const record = metadata.annotations?.[ANNOTATION.resize];
-  if (record === undefined) return;
-  const pod = {
+/**
+ * Without the StatefulSet's records, a pod that was resized in place would look outdated and be restarted, and a
+ * change of its ephemeral storage would go unnoticed.
+ */
+async function copyResizeRecordToPod(kube: KubeClient, set: StatefulSet): Promise<void> {
+  const { name, namespace } = set.metadata;
+  const pod = await kube.get<Pod>({
     apiVersion: "v1",
     kind: "Pod",
-    namespace: metadata.namespace,
-    name: resourceNames.pod(metadata.name),
+    namespace,
+    name: resourceNames.pod(name),
+  });
+  if (!pod) return;
+  const record = set.metadata.annotations?.[ANNOTATION.resize];
+  const annotations = {
+    ...(record !== undefined && { [ANNOTATION.resize]: record }),
+    ...(!hasIgnoredDiskChange(set, pod) && { [ANNOTATION.ephemeralStorageChanged]: "true" }),
   };
-  await kube.patch(pod, { metadata: { annotations: { [ANNOTATION.resize]: record } } });
+  await kube.patch(toObjectRef(pod), { metadata: { annotations } });
 }
 
 const isMarkedForMove = ({ metadata }: KubeObject): boolean =>

@@ -68,7 +68,14 @@ function findNodeMismatch(pod: Pod, node: KubeObject, neighbours: readonly Pod[]
   if (!hasLabels(node, nodeSelector) || matchesAffinity === false)
     return "node affinity or selector mismatch";
   const hasNeighbour = ({ labelSelector, topologyKey }: V1PodAffinityTerm) =>
-    topologyKey in labels && neighbours.some((other) => hasLabels(other, labelSelector?.matchLabels));
+    topologyKey in labels &&
+    neighbours.some(
+      (other) =>
+        hasLabels(other, labelSelector?.matchLabels) &&
+        !labelSelector?.matchExpressions?.some(
+          ({ key, operator }) => operator === "DoesNotExist" && other.metadata.labels?.[key] !== undefined,
+        ),
+    );
   if (podAffinity?.[REQUIRED]?.every(hasNeighbour) === false) return "pod affinity mismatch";
   if (podAntiAffinity?.[REQUIRED]?.some(hasNeighbour)) return "pod anti-affinity mismatch";
   if (
