@@ -10,8 +10,9 @@ export const isTemplateHeld = ({ metadata }: StatefulSet): boolean =>
 /** An instance in a planned restart is expected back with its current template, unless its new pod has failed. */
 export function isRestartingWithTemplate(
   { status }: DefaultedCluster,
-  { name, pod }: Pick<ObservedInstance, "name" | "pod">,
+  { name, pod, member }: Pick<ObservedInstance, "name" | "pod" | "member">,
 ): boolean {
-  const reported = status?.members?.find((member) => member.name === name);
-  return reported?.restartingSince !== undefined && pod?.trouble === undefined;
+  const reported = status?.members?.find((one) => one.name === name);
+  const failure = pod?.trouble ?? member?.cause ?? member?.startupFailure;
+  return reported?.restartingSince !== undefined && failure === undefined;
 }

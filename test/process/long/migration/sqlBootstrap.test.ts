@@ -180,7 +180,7 @@ test.each<[string, () => InitSqlSource, RegExp]>([
   [
     "a file that is not SQL",
     () => folder("none", { "a.zip": Buffer.from("504b030414", "hex") }),
-    /^ConfigMap none, a\.zip is a ZIP archive/,
+    /^ConfigMap none, a\.zip: the file is a ZIP archive/,
   ],
 ])("SQL bootstrap reports %s and leaves no data behind", async (_, source, expectedError) => {
   const { code, result } = await run([source()]);
