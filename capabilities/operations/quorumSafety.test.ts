@@ -54,7 +54,17 @@ class SlowWorld extends OperationTestHarness {
       this.ids.set(name, `${name}.${this.lives}`);
     }
     this.syncStatefulSets();
+    this.finishTrialPods();
     this.refreshAgentStatus();
+  }
+
+  /** An image that is requested during a restart is tried first. */
+  private finishTrialPods(): void {
+    for (const pod of this.kube.all("Pod").filter(({ metadata }) => metadata.name.endsWith("-preflight"))) {
+      const state = { terminated: { exitCode: 0 } };
+      const containerStatuses = pod.spec.containers.map(({ name, image }) => ({ name, image, state }));
+      this.kube.put({ ...pod, spec: { ...pod.spec, nodeName: "a" }, status: { containerStatuses } });
+    }
   }
 
   advanceAgents(): void {

@@ -16,7 +16,7 @@ test("every Vitest project is run by `make test` or `make test-long`", () => {
   const projects = (config.test?.projects ?? []).flatMap((project) =>
     typeof project === "object" && "test" in project ? [project.test?.name] : [],
   );
-  expect(projects).toHaveLength(9);
+  expect(projects).toHaveLength(10);
   expect([...listStepNames("test"), ...listStepNames("long")]).toEqual(expect.arrayContaining(projects));
 });
 

@@ -148,6 +148,7 @@ const STAGES = {
   installation: [defineVitestStep("installation", 60)],
   "e2e-long": [defineVitestStep("e2e-long", 90)],
   changes: [defineVitestStep("changes", 60)],
+  drills: [defineVitestStep("drills", 240)],
   "first-steps": [defineVitestStep("first-steps", 90)],
   "faults-long": [
     defineCommandStep("random faults", 45, "make", "test-faults", "N=42", "SEED=7", "MEMBERS=3,2+witness,5"),
@@ -175,6 +176,7 @@ const COMMANDS: Readonly<Record<string, readonly (keyof typeof STAGES)[]>> = {
     "installation",
     "e2e-long",
     "changes",
+    "drills",
     "first-steps",
     "faults-long",
     "simulation-long",

@@ -76,6 +76,7 @@ test("populates exactly the status fields that the CRD describes", () => {
         storageClass: "fast",
       },
     ],
+    binlogService: { instances: 2, ready: 1, message: "A pod is not running." },
     tls: { notAfter: new Date(at), renewed: [], shown: { issuer: "CN=x", notAfter: at } },
     rollout: {
       outdated: [{ name: "shop-1", why: "x" }],
@@ -103,7 +104,10 @@ test("populates exactly the status fields that the CRD describes", () => {
     ],
   };
   const approvals = [{ action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada" }];
-  const cluster = { ...buildSampleCluster(), status: { ...former, access: { approvals } } };
+  const cluster = {
+    ...buildSampleCluster({ services: { binlog: {} } }),
+    status: { ...former, access: { approvals } },
+  };
   const status = computeTestClusterStatus(cluster, {
     ...ids,
     observed,
