@@ -79,7 +79,7 @@ async function runFailover(
   at: number,
 ): Promise<number | undefined> {
   if (!failover.discards) return void (await failover.run());
-  // Each control is new, because the GTIDs of discarded transactions can stop an earlier one for good.
+  // Each control is new, because the GTIDs of discarded transactions can permanently stop an earlier one.
   const control = host.startPython("control", await readExecutedGtids(connect));
   await waitUntilCurrent(connect, [control], `before-${at}`);
   await failover.run();

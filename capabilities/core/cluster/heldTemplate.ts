@@ -1,7 +1,7 @@
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { StatefulSet } from "../../../lib/kube/objects";
 import type { DefaultedCluster } from "./cluster";
-import type { ObservedInstance } from "./instance";
+import { hasStartupProblem, type ObservedInstance } from "./instance";
 
 /** Whether the StatefulSet keeps a template that MySQL has run with, in place of one that is not yet viable. */
 export const isTemplateHeld = ({ metadata }: StatefulSet): boolean =>
@@ -13,6 +13,5 @@ export function isRestartingWithTemplate(
   { name, pod, member }: Pick<ObservedInstance, "name" | "pod" | "member">,
 ): boolean {
   const reported = status?.members?.find((one) => one.name === name);
-  const failure = pod?.trouble ?? member?.cause ?? member?.startupFailure;
-  return reported?.restartingSince !== undefined && failure === undefined;
+  return reported?.restartingSince !== undefined && !hasStartupProblem({ pod, member });
 }

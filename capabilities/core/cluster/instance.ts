@@ -117,3 +117,10 @@ export function describeInstanceState({
   if (certificateMismatch) return "agent's certificate does not match the cluster's Secrets";
   return pod.phase === "Running" ? "agent is not responding" : `pod is ${pod.phase ?? "Pending"}`;
 }
+
+export const hasStartupProblem = ({
+  pod,
+  refused,
+  member,
+}: Pick<ObservedInstance, "pod" | "refused" | "member">): boolean =>
+  [pod?.trouble, refused, member?.cause, member?.startupFailure].some((problem) => problem !== undefined);

@@ -27,16 +27,21 @@ type PolicySpec = NonNullable<MySQLClusterSpec["networkPolicy"]>;
 const toPolicyPeers = (from: PolicySpec["clients"]): readonly V1NetworkPolicyPeer[] | undefined =>
   from as readonly V1NetworkPolicyPeer[] | undefined;
 
+/** Returns no rule for an empty list of peers, because such a rule would admit everyone. */
+function openPorts(
+  ports: readonly number[],
+  from?: readonly V1NetworkPolicyPeer[],
+): V1NetworkPolicyIngressRule[] {
+  if (from?.length === 0) return [];
+  return [{ ports: ports.map((port) => ({ protocol: "TCP", port })), ...(from && { from: [...from] }) }];
+}
+
 /** Applies the MySQL port's client restrictions to the proxies, so that they cannot be used to bypass it. */
 export function buildProxyNetworkPolicy(
   { cluster, name, namespace }: ClusterLocation,
   wanted: PolicySpec,
 ): TypedKubeObject<V1NetworkPolicy> {
   const [clients, monitoring] = [toPolicyPeers(wanted.clients), toPolicyPeers(wanted.monitoring)];
-  const open = (ports: readonly number[], from?: readonly V1NetworkPolicyPeer[]) => ({
-    ports: ports.map((port) => ({ protocol: "TCP", port })),
-    ...(from && { from: [...from] }),
-  });
   const { write, read, split, announced, metrics } = PROXY_PORTS;
   return {
     apiVersion: "networking.k8s.io/v1",
@@ -50,10 +55,7 @@ export function buildProxyNetworkPolicy(
     spec: {
       podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "proxy" } },
       policyTypes: ["Ingress"],
-      // A rule with an empty list of peers would admit everyone.
-      ingress: [open([write, read, split, announced], clients), open([metrics], monitoring)].filter(
-        ({ from }) => from?.length !== 0,
-      ),
+      ingress: [...openPorts([write, read, split, announced], clients), ...openPorts([metrics], monitoring)],
     },
   };
 }
@@ -63,8 +65,6 @@ export function buildBinlogGatewayNetworkPolicy(
   { cluster, name, namespace }: ClusterLocation,
   wanted: PolicySpec,
 ): TypedKubeObject<V1NetworkPolicy> {
-  const clients = toPolicyPeers(wanted.clients);
-  const rule = { ports: [{ protocol: "TCP", port: MYSQL_PORT }], ...(clients && { from: [...clients] }) };
   return {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
@@ -77,8 +77,7 @@ export function buildBinlogGatewayNetworkPolicy(
     spec: {
       podSelector: { matchLabels: buildBinlogGatewaySelector(name) },
       policyTypes: ["Ingress"],
-      // A rule with an empty list of peers would admit everyone.
-      ingress: clients?.length === 0 ? [] : [rule],
+      ingress: openPorts([MYSQL_PORT], toPolicyPeers(wanted.clients)),
     },
   };
 }

@@ -4,7 +4,7 @@
  */
 import { formatRfc3339 } from "../../../../lib/kube/time";
 import { isStopRequested } from "../../cluster/cluster";
-import { describeInstanceState, type ObservedInstance } from "../../cluster/instance";
+import { describeInstanceState, hasStartupProblem, type ObservedInstance } from "../../cluster/instance";
 import type { ClusterStatusContext } from "./facts";
 
 type RestartFacts = Pick<ClusterStatusContext, "cluster" | "members" | "observed" | "now">;
@@ -46,9 +46,6 @@ export function listRestartingInstances(facts: RestartFacts): readonly ObservedI
     (one) => getRestartingSince(one, facts) !== undefined && !hasStartupProblem(one),
   );
 }
-
-const hasStartupProblem = ({ pod, refused, member }: ObservedInstance): boolean =>
-  [pod?.trouble, refused, member?.cause, member?.startupFailure].some((problem) => problem !== undefined);
 
 /** A cluster with one or two voters has no primary while one of them restarts. */
 export function isUnavailableForRestart(facts: RestartFacts): boolean {
