@@ -27,6 +27,8 @@ test("disabling a proxy reroutes clients before it removes the pods", () => {
 
 test("changing the proxy type replaces the proxy pods", () => {
   expect(changed(haproxy, { proxy: { type: "router" } })).toEqual([
+    "advice: only port 3308 splits reads from writes. Its address is in the split-* keys of Secret shop-app.",
+    "advice: ports 3306 (primary) and 3307 (replicas) are served by HAProxy and bypass MySQL Router.",
     "plan: online: proxy.type haproxy -> router",
     "plan: proxy: the pods of shop-proxy are replaced one at a time",
   ]);

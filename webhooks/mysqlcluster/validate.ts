@@ -47,6 +47,7 @@ import { validateExtraStorage } from "./storageExtra";
 import { validateStorageOverrides } from "./storageOverrides";
 import { warnMissingCertificateHost, validateCertificateRenewal } from "./tls";
 import { warnAsyncDataLoss, warnEvenVoterCount } from "./topology";
+import { explainSplitPort } from "./splitPort";
 import { validateProxy } from "./proxy";
 import { dropErrorsForRevertedFields } from "./revertedChanges";
 import { rejectUnsupportedFields } from "./unsupported";
@@ -84,6 +85,7 @@ const RULES: readonly ClusterAdmissionRule[] = [
   validateServices,
   validateBinlogService,
   validateProxy,
+  explainSplitPort,
   validatePodSettings,
   validateContainersAndVolumes,
   validateCertificateRenewal,

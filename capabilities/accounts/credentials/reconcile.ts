@@ -17,6 +17,7 @@ import {
   awaitAllOrAggregateErrors,
   type SecretChange,
 } from "../../core/cluster/secrets";
+import { findSplitAddress, toSplitSecretValues, type SplitAddress } from "../../core/cluster/splitAddress";
 import { updateUriLogin, updateUrlHost, updateJdbcUrlLogin, type ApplicationLogin } from "./connectionUrls";
 import { MYSQL2_TLS_PARAMETER } from "../../core/cluster/nodeUrl";
 import { describeLoginMismatch, buildLoginPatch, readSourceLogins } from "./sourceLogins";
@@ -72,12 +73,17 @@ export async function reconcileCredentials(
     own: [hosts.front, hosts.primary, former.front, former.primary],
     formerReplicasHost: former.replicas,
   };
-  const addresses = buildAppSecretPatch({ ...app, data: { ...app.data, ...login } }, authority, own);
+  const updated = { ...app, data: { ...app.data, ...login } };
+  const data = {
+    ...login,
+    ...buildAppSecretPatch(updated, authority, own),
+    ...buildSplitKeysPatch(updated, endpoint, findSplitAddress(cluster, settings, endpoint.host)),
+  };
   await Promise.all([
     updateManagedSecret(context, root, { data: buildLoginPatch(root, logins.root) }),
     updateManagedSecret(context, app, {
       annotations,
-      data: (login ?? addresses) && { ...login, ...addresses },
+      data: Object.keys(data).length > 0 ? data : undefined,
     }),
     updateManagedSecret(context, system, { annotations: diffIdentityAnnotations(system, context, false) }),
   ]);
@@ -117,12 +123,7 @@ function buildAppSecretPatch(
   authority: string,
   endpoint: ApplicationAddress & { readonly own: readonly string[]; readonly formerReplicasHost: string },
 ): Record<string, string> | undefined {
-  const [username, password, database] = [
-    decodeSecretValue(app, "username"),
-    decodeSecretValue(app, "password"),
-    decodeSecretValue(app, "database"),
-  ];
-  const login = { username, password, database };
+  const login = readLogin(app);
   const isClusterHost = endpoint.own.includes(decodeSecretValue(app, "host"));
   const address = (key: string): string => updateUrlHost(decodeSecretValue(app, key), endpoint);
   const wanted = {
@@ -140,6 +141,25 @@ function buildAppSecretPatch(
   );
   if (changed.length === 0) return undefined;
   return Object.fromEntries(changed.map(([key, value]) => [key, Buffer.from(value).toString("base64")]));
+}
+
+const readLogin = (app: Secret): ApplicationLogin => ({
+  username: decodeSecretValue(app, "username"),
+  password: decodeSecretValue(app, "password"),
+  database: decodeSecretValue(app, "database"),
+});
+
+/** Updates the `split-*` keys, or removes them if the cluster has no `split` address. */
+function buildSplitKeysPatch(
+  app: Secret,
+  endpoint: ApplicationAddress,
+  split: SplitAddress | undefined,
+): Record<string, string | null> {
+  const values = toSplitSecretValues(buildAppSecretValues({ ...endpoint, ...split }, readLogin(app), ""));
+  const wanted = Object.entries(values).map(
+    ([key, value]) => [key, split ? Buffer.from(value).toString("base64") : null] as const,
+  );
+  return Object.fromEntries(wanted.filter(([key, value]) => value !== (app.data?.[key] ?? null)));
 }
 
 /**

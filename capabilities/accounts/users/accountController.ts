@@ -313,7 +313,7 @@ export class AccountController {
     const next = "record" in prepared && prepared.record.next ? prepared.record.hashes[1] : "";
     return JSON.stringify([
       ...[user.metadata.uid, user.spec, user.metadata.annotations?.[ANNOTATION.rotate]],
-      ...[[...versions], access.authority, access.host, access.port, passwords, tls],
+      ...[[...versions], access.authority, access.host, access.port, access.split, passwords, tls],
       this.getAcceptedHashes(user).has(next ?? ""),
       replicated,
     ]);
@@ -333,6 +333,7 @@ export class AccountController {
       authority: access.authority,
       host: access.host,
       port: access.port,
+      split: access.split,
       cluster: {
         name: user.spec.cluster,
         namespace: getClusterNamespace(user),

@@ -22,6 +22,7 @@ import {
   type AgentAddress,
   type AgentTlsCredentials,
 } from "../../../lib/agentClient/client";
+import { findSplitAddress, type SplitAddress } from "../../core/cluster/splitAddress";
 import { readApplicationHost } from "../../core/cluster/applicationHost";
 import { getClientCaBundle } from "../../core/cluster/clientCaBundle";
 import { getLeadershipKey } from "../../core/cluster/members/leadership";
@@ -48,6 +49,8 @@ export interface ClusterAccountContext {
   /** The host that applications connect to. */
   readonly host: string;
   readonly port: number;
+  /** Set if a proxy splits reads from writes. */
+  readonly split?: SplitAddress;
   /** The policy for user-chosen passwords. */
   readonly policy?: PasswordPolicy;
   /** The built-in accounts whose passwords are being rotated. */
@@ -127,6 +130,7 @@ function fingerprintContext(access: ClusterAccountContext | undefined): string {
     authority,
     host,
     port,
+    access?.split,
     policy,
     logins,
     withdrawn,
@@ -195,7 +199,8 @@ function buildAccountContext(context: ReconcileContext, host: string): ClusterAc
   const instance = instances.find(({ member }) => member !== undefined && member === writer);
   const address = instance && getAgentAddress(context, instance);
   const port = getServiceMysqlPort(context.cluster.spec.services.primary);
-  if (!credentials || !writer || !address) return { authority, host, port };
+  const split = findSplitAddress(context.cluster, context.settings, host);
+  if (!credentials || !writer || !address) return { authority, host, port, split };
   const members = instances.flatMap((one) =>
     one.member === undefined || one.kind === "witness" ? [] : (getAgentAddress(context, one) ?? []),
   );
@@ -203,6 +208,7 @@ function buildAccountContext(context: ReconcileContext, host: string): ClusterAc
     authority,
     host,
     port,
+    split,
     members,
     leader: { name: writer.name, leadership: getLeadershipKey(writer), address, credentials, clusterId },
   };

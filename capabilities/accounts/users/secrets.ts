@@ -9,6 +9,7 @@ import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
 import type { ConditionReason } from "../../../api/kinds/conditions";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { decodeSecretValue } from "../../core/cluster/secrets";
+import { toSplitSecretValues, type SplitAddress } from "../../core/cluster/splitAddress";
 import { createPasswordGenerator } from "../../core/cluster/password";
 import type { Secret } from "../../../lib/kube/objects";
 import { recordKubeEvents } from "../../../lib/kube/events";
@@ -52,6 +53,7 @@ export interface UserSecretsContext {
   readonly authority: string;
   readonly host: string;
   readonly port: number;
+  readonly split?: SplitAddress;
   readonly overlapMs: number;
   readonly passwords: MySQLCluster["spec"]["passwords"];
   /** The password hashes that the primary has confirmed. */
@@ -179,14 +181,18 @@ async function updateConnectionSecret(
 }
 
 async function publishLogin(
-  { kube, cluster, authority, host, port }: UserSecretsContext,
+  { kube, cluster, authority, host, port, split }: UserSecretsContext,
   target: UserSecretTarget,
   { password, next, record }: PasswordRotationState,
 ): Promise<PreparedUserLogin> {
   const { user, name } = target;
   const login = { username: getAccountName(user), password, database: findDefaultDatabase(user.spec) };
   const needsTls = requiresTls(user);
-  const values = buildConnectionSecretValues({ ...login, cluster, authority, host, port, needsTls });
+  const input = { ...login, cluster, authority, host, port, needsTls };
+  const values = {
+    ...buildConnectionSecretValues(input),
+    ...(split && toSplitSecretValues(buildConnectionSecretValues({ ...input, ...split }))),
+  };
   const kept = {
     [PASSWORD_HASHES_KEY]: JSON.stringify(record),
     ...(next !== undefined && { [NEXT_PASSWORD_KEY]: next }),

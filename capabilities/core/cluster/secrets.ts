@@ -135,8 +135,8 @@ export interface SecretChange {
   readonly ownerReferences?: readonly OwnerReference[];
   /** A null value removes the annotation. */
   readonly annotations?: Readonly<Record<string, string | null>>;
-  /** Base64-encoded values. */
-  readonly data?: Readonly<Record<string, string>>;
+  /** Base64-encoded values. A null value removes the key. */
+  readonly data?: Readonly<Record<string, string | null>>;
 }
 
 /** Sends no request if nothing changes. Throws a KubeError with status 409 on a concurrent write. */
