@@ -13,6 +13,7 @@ import { buildNodePoolSpec, provideNodePool, removeNodePools } from "./nodePool"
 import { getDrillDirectory, saveDrillResult } from "./results";
 import { readRunbookCommands } from "./runbook";
 import { needsNewCluster, type DrillRun } from "./selection";
+import { CRASH_RANGE } from "./shortenRules";
 
 export class DrillRunner {
   private readonly idleClusters: { readonly namespace: string; readonly instances: InstanceCount }[] = [];
@@ -127,7 +128,8 @@ async function recoverAndVerify(drill: Drill, context: DrillContext, observer: A
   for (const ref of context.survivors) await context.waitUntilHealthy(ref);
   for (const ref of context.survivors) await context.verifyRows(ref);
   for (const ref of context.survivors) await context.waitUntilMonitored(ref);
-  if (drill.recover || context.alerts.length > 0) await observer.waitForExactly([]);
+  // An alert that counts past events clears only when they have left its range.
+  if (drill.recover || context.alerts.length > 0) await observer.waitForExactly([], CRASH_RANGE.ms);
   const expected = drill.stages.flatMap((stage) => listExpectedAlerts(stage, context.instances));
   expect(findFalseAlarms(observer.listNotifications(), expected), "false alarms").toEqual([]);
 }

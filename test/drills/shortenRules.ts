@@ -9,7 +9,7 @@ const MIN_RANGE_MS = 2.5 * SCRAPE_INTERVAL_SECONDS * 1_000;
 /** A drill waits for its alerts to clear, including those that look back over a whole day. */
 const MAX_RANGE_MS = 60_000;
 /** Crashes cannot be sped up, and four of them must fit into the range of this metric. */
-const CRASH_RANGE = { metric: "porpoise_mysqld_last_exit_timestamp_seconds", ms: 180_000 };
+export const CRASH_RANGE = { metric: "porpoise_mysqld_last_exit_timestamp_seconds", ms: 180_000 };
 
 const shortenMs = (duration: string): number => parseDurationMs(duration) / SHORTENING_FACTOR;
 

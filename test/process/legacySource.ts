@@ -117,7 +117,7 @@ export const extractSourceFixes = (problems: readonly string[]): string[] =>
 
 /** Queries whose results must be the same on the source and in the migrated cluster. */
 const LEGACY_SOURCE_QUERIES = [
-  "SELECT COUNT(*) n, CONCAT(SUM(CRC32(CONCAT_WS(',', id, placed, stamps)))) checksum FROM shop.orders",
+  "SELECT COUNT(*) n, CAST(SUM(CRC32(CONCAT_WS(',', id, placed, stamps))) AS CHAR) checksum FROM shop.orders",
   "SELECT id, team, `rank`, CONCAT(day) day FROM shop.scores",
   "SELECT * FROM shop.teams ORDER BY id",
   "SELECT * FROM stock.items ORDER BY id",

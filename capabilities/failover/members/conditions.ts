@@ -7,6 +7,7 @@ import { describeInstanceState } from "../../core/cluster/instance";
 import { getHighestTerm, formatTermPhrase } from "../../core/cluster/members/leadership";
 import {
   falseCondition,
+  findClusterCondition,
   trueCondition,
   stalledCondition,
   evaluateConditionUnlessStopped,
@@ -304,10 +305,12 @@ function buildUnreachableConditions(facts: ClusterStatusContext): readonly Condi
   const { initialised, members } = facts;
   if (!initialised || members.answers.length > 0 || isUnavailableForRestart(facts)) return [];
   if (!members.all.some(({ pod }) => pod?.phase === "Running")) return [];
+  const wasFull = findClusterCondition(facts.cluster.status, "StorageHealthy")?.reason === "Full";
+  const cause = wasFull ? " A data volume was full, which stops its agent: increase spec.storage.size." : "";
   return [
     stalledCondition(
       "AgentUnreachable",
-      `No agent is responding to the controller. ${describeInstanceStates(members.all)}.`,
+      `No agent is responding to the controller.${cause} ${describeInstanceStates(members.all)}.`,
     ),
   ];
 }

@@ -295,4 +295,5 @@ test("StorageHealthy stays Full while the full disk keeps the only agent from re
   const observed = { instances: instances("silent"), tls, options: {} };
   const after = computeTestClusterStatus({ ...buildSampleCluster(), status }, { ...input, observed });
   expect(after.conditions?.find(({ type }) => type === full.type)).toMatchObject(full);
+  expect(after.conditions?.find(({ type }) => type === "Stalled")?.message).toContain("volume was full");
 });
