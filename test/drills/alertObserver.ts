@@ -17,6 +17,8 @@ export const SHIPPED_ALERTS = [...CLUSTER_ALERTS, ...INSTALLATION_ALERTS];
 const SETTLE_MS = 2 * SCRAPE_INTERVAL_SECONDS * 1_000;
 /** Covers the controller's resync, a scrape and an evaluation on a busy machine. */
 const DETECTION_TIMEOUT_MS = 120_000;
+/** With a shortened range, a volume's predicted growth keeps changing sign, so that alert never settles. */
+const PENDING_ALERTS = 'ALERTS{alertstate="pending",alertname!="PorpoiseVolumeFullSoon"}';
 
 const isOperatorAlert = (labels: Labels): boolean =>
   INSTALLATION_ALERTS.some(({ name }) => name === labels["alertname"]);
@@ -81,7 +83,7 @@ export class AlertObserver {
     let lastState = "";
     return waitFor(`exactly the alerts [${wanted}]`, options, async () => {
       const { prometheus, alertmanager } = this.monitoring;
-      const samples = await prometheus.queryInstant('ALERTS{alertstate="pending"}');
+      const samples = await prometheus.queryInstant(PENDING_ALERTS);
       const pending = listKeys(samples.map(({ metric }) => metric).filter((one) => this.isInScope(one)));
       const all = (await alertmanager.listAlerts()).filter(({ labels }) => this.isInScope(labels));
       const active = all.filter(({ status }) => status.state === "active");
