@@ -6,7 +6,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PassThrough } from "node:stream";
+import { PassThrough, Writable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
@@ -105,12 +107,27 @@ test("a replica reads the same events however the stream was split into chunks",
     await writer.stream(stream.subarray(at, end));
     at = end;
   }
-  const read = new BinlogEventReader().read(to.read() as Buffer);
+  const read = new BinlogEventReader().read(await buffer(to.end()));
   const got = Buffer.concat(read.map((one) => (one.type === undefined ? one.bytes : one.event)));
   // The reader omits events that are not part of a transaction.
   const [, previous, ...others] = events.filter((event) => parseBinlogEventHeader(event).type !== 4);
   expect(previous && parseBinlogEventHeader(previous).type).toBe(BINLOG_EVENT.previousGtids);
   expect(got.equals(Buffer.concat([events[0] ?? Buffer.alloc(0), ...others, ...large]))).toBe(true);
+});
+
+test("events that are available together leave in one write, without waiting for more", async () => {
+  const writes: number[] = [];
+  const to = new Writable({
+    writev(chunks, done) {
+      writes.push(chunks.length);
+      done();
+    },
+  });
+  const writer = new BinlogPacketWriter(to);
+  for (const position of [1, 2, 3])
+    await writer.stream(buildHeartbeatEvent(7, { log: "site.000001", position }));
+  await setImmediate();
+  expect(writes).toEqual([3]);
 });
 
 test("a heartbeat carries the position, and a rotate event carries the log name", () => {

@@ -34,7 +34,16 @@ export class BinlogPacketWriter {
       this.packetLeft -= part.length;
       if (this.packetLeft === 0) this.endPacket(out);
     }
-    if (out.length > 0 && !this.to.write(Buffer.concat(out))) await once(this.to, "drain");
+    if (out.length === 0) return;
+    this.combineWrites();
+    if (!this.to.write(Buffer.concat(out))) await once(this.to, "drain");
+  }
+
+  /** Holds the data until the caller waits for I/O, so that a backlog does not cost a system call per event. */
+  private combineWrites(): void {
+    if (this.to.writableCorked > 0) return;
+    this.to.cork();
+    process.nextTick(() => this.to.uncork());
   }
 
   private begin(bytes: Buffer, out: Buffer[]): Buffer {
