@@ -81,6 +81,14 @@ describe("a new cluster", () => {
     });
   });
 
+  test("does not blame a policy when its namespace is being deleted", async () => {
+    const reason = "unable to create new content in namespace retail because it is being terminated";
+    refused = { of: /StatefulSet/, status: 403, reason };
+    w.kube.put(buildSampleCluster());
+    await fail(1);
+    expect(w.condition("Stalled").message).toBe("The namespace is being deleted, with everything in it.");
+  });
+
   test("is still created if no pod depends on the rejected object", async () => {
     refused = { of: /PodDisruptionBudget/, status: 403, reason: QUOTA };
     w.kube.put(buildSampleCluster());

@@ -1,4 +1,5 @@
 /** Classifies API server errors, and describes those that an administrator has to fix. */
+import { getErrorMessage } from "../errorMessage";
 import { KubeError, WatchRejectedError } from "./port";
 
 /** Returns 0 if there was no response, and undefined if the error is not from a request or watch. */
@@ -23,6 +24,10 @@ export function isUnknownKindError(error: unknown): boolean {
 export function isDefinitiveApiRejection(error: unknown): boolean {
   return [400, 403, 422].includes(getHttpStatus(error) ?? 0);
 }
+
+/** Kubernetes deletes a namespace's pods first, and the resources that they belong to only afterwards. */
+export const isNamespaceTerminatingError = (error: unknown): boolean =>
+  /because it is being terminated/.test(getErrorMessage(error));
 
 /** True if the API server is down, starting or overloaded. */
 export function isApiServerUnavailable(error: unknown): boolean {
@@ -141,6 +146,8 @@ export function findPersistentApiRejection(errors: readonly unknown[]): Persiste
     "Fix the policy, webhook or permission named in this error, or change the spec",
   );
   if (persistent.length === 0) return undefined;
+  if (persistent.some(isNamespaceTerminatingError))
+    return { reason: "Forbidden", message: "The namespace is being deleted, with everything in it." };
   return { reason: quota === "" ? "Forbidden" : "QuotaExceeded", message: `${quota} ${others}`.trim() };
 }
 

@@ -33,6 +33,8 @@ export class DrillContext {
   /** The alerts that the last stage raised. */
   alerts: readonly AlertmanagerAlert[] = [];
   readonly namespaces: string[];
+  /** A namespace that was deleted with its running cluster. That outage pages only if the deletion is slow. */
+  lostNamespace: string | undefined;
   /** These run at the end, even after a failure. */
   readonly cleanups: (() => unknown)[] = [];
   private writer: WriteLoadGenerator | undefined;

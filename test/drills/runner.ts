@@ -131,7 +131,13 @@ async function recoverAndVerify(drill: Drill, context: DrillContext, observer: A
   // An alert that counts past events clears only when they have left its range.
   if (drill.recover || context.alerts.length > 0) await observer.waitForExactly([], CRASH_RANGE.ms);
   const expected = drill.stages.flatMap((stage) => listExpectedAlerts(stage, context.instances));
-  expect(findFalseAlarms(observer.listNotifications(), expected), "false alarms").toEqual([]);
+  const notifications = observer
+    .listNotifications()
+    .filter(
+      ({ labels }) =>
+        labels["namespace"] !== context.lostNamespace || labels["alertname"] !== "PorpoiseNobodyWrites",
+    );
+  expect(findFalseAlarms(notifications, expected), "false alarms").toEqual([]);
 }
 
 async function deleteNamespaces(names: readonly string[]): Promise<void> {

@@ -9,14 +9,13 @@ import { coversAllDatabases, MYSQLBACKUP_KIND, type MySQLBackup } from "../../..
 import { API_VERSION } from "../../../api/kinds/names";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { isAwaitingFinalBackup } from "../../core/cluster/deletionProtection";
-import { isDefinitiveApiRejection } from "../../../lib/kube/errors";
+import { isDefinitiveApiRejection, isNamespaceTerminatingError } from "../../../lib/kube/errors";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { ClusterStatusContext, ConditionFinding } from "../../core/run/status/facts";
-import { isNamespaceTerminatingError } from "../jobs/launch";
 import type { FinalBackupWait } from "../../core/run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 import { isBackupFinished } from "./status";

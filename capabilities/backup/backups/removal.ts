@@ -12,6 +12,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
 import type { ControllerSettings } from "../../core/cluster/settings";
+import { isNamespaceTerminatingError } from "../../../lib/kube/errors";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
@@ -28,13 +29,7 @@ import { ensureFullStop } from "../jobs/progress";
 import { getBackupJobRef } from "./start";
 import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type BackupJobInput } from "../jobs/jobs";
 import { BACKUP_RECORD_KIND } from "./kind";
-import {
-  ensureJob,
-  isNamespaceTerminatingError,
-  describeJobRejection,
-  readJob,
-  removeJob,
-} from "../jobs/launch";
+import { ensureJob, describeJobRejection, readJob, removeJob } from "../jobs/launch";
 import { observeJob } from "../jobs/observe";
 import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
 import { isBackupFinished, buildBackupDeletionErrorStatus } from "./status";

@@ -5,7 +5,7 @@
  */
 import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import { isStoreCredential } from "../../../api/wire/storeKeys";
-import { isDefinitiveApiRejection } from "../../../lib/kube/errors";
+import { isDefinitiveApiRejection, isNamespaceTerminatingError } from "../../../lib/kube/errors";
 import {
   toObjectRef,
   type KubeObject,
@@ -214,6 +214,3 @@ export function describeJobRejection(error: unknown): string | undefined {
   if (!isDefinitiveApiRejection(error) || isNamespaceTerminatingError(error)) return undefined;
   return `Kubernetes to accept the Job: ${getErrorMessage(error)}`;
 }
-
-export const isNamespaceTerminatingError = (error: unknown): boolean =>
-  /because it is being terminated/.test(getErrorMessage(error));

@@ -38,6 +38,7 @@ async function waitForResult(namespace: string, name: string): Promise<string> {
 /** Deletes the namespace, and returns the cluster's place in a new one that has the same store. */
 async function replaceNamespace(drill: DrillContext): Promise<ClusterRef> {
   await drill.kubectl("delete", "namespace", drill.namespace, "--wait=false");
+  drill.lostNamespace = drill.namespace;
   const ref = { ...drill.cluster, namespace: await drill.createNamespace("new") };
   await provideStore(drill, ref.namespace);
   drill.survivors = [ref];
