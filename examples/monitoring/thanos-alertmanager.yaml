@@ -74,7 +74,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="PorpoiseDiverged"
     target_matchers:
-      - alertname=~"PorpoiseReplicationStopped|PorpoiseReplicaBehind"
+      - alertname=~"PorpoiseMemberDown|PorpoiseReplicationStopped|PorpoiseReplicaBehind"
     equal:
       - namespace
       - cluster

@@ -51,7 +51,7 @@ const INHIBITIONS: readonly Inhibition[] = [
   },
   { cause: "MemberRestarting", consequences: ["MemberDown"], scope: "member" },
   { cause: "MemberRestarting", consequences: ["ManyFailovers", "WritesMissTheirGoal"], scope: "cluster" },
-  { cause: "Diverged", consequences: ["ReplicationStopped", "ReplicaBehind"], scope: "member" },
+  { cause: "Diverged", consequences: ["MemberDown", "ReplicationStopped", "ReplicaBehind"], scope: "member" },
   { cause: "ReplicationStopped", consequences: ["ReplicaBehind"], scope: "member" },
   { cause: "ControllerSilent", consequences: ["ChangesWait", "ControllerFails"], scope: "installation" },
 ];
