@@ -17,6 +17,7 @@ test.each([
   ["PorpoiseNobodyWrites", 56, false],
   ["PorpoiseNobodyWrites", 57, true],
   ["PorpoiseMemberRestarting", 1, true],
+  ["PorpoiseWritesMissTheirGoal", 120, true],
 ])("an unexpected %s that fires for %i s is a false alarm: %s", (alertname, seconds, isFalseAlarm) => {
   const notifications = [
     { status: "firing", labels: { alertname }, atMs: 0 },
