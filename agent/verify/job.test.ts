@@ -54,3 +54,25 @@ test("fails if one of the named databases does not exist", async () => {
     /^database typo does not exist/,
   );
 });
+
+test.each([
+  { lowerCase: 0, excluded: "app.links", tables: 1 },
+  { lowerCase: 0, excluded: "app.Links", tables: 2 },
+  { lowerCase: 1, excluded: "app.Links", tables: 1 },
+])(
+  "compares $tables of 2 tables when $excluded is excluded and lower_case_table_names is $lowerCase",
+  async ({ lowerCase, excluded, tables }) => {
+    const listed = ["links", "orders"].map((name) => ({ db: "app", name, lower_case: lowerCase }));
+    const verification = createDataVerifier({
+      self: "shop-0",
+      reader: { runBatch: async (all) => all.map((sql) => (sql.includes("lower_case") ? listed : [])) },
+      others: () => ({ names: [], ask: async () => ({}) }),
+      leads: () => true,
+      now: () => Date.now(),
+    });
+    const request = { id: "same", excludedTables: [excluded] };
+    verification.handle(request);
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(verification.handle(request)).toMatchObject({ done: true, tables });
+  },
+);

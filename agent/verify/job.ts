@@ -3,6 +3,7 @@
  * stops if its progress has not been polled for a minute.
  */
 import { escape } from "mysql2";
+import { isExcludedObject } from "../../api/kinds/migrationExclusions";
 import {
   VERIFICATION_REQUEST_SCHEMA,
   type DataVerificationReport,
@@ -67,7 +68,8 @@ const SYSTEM_DATABASES = ["mysql", "sys", "performance_schema", "information_sch
 
 const buildTablesQuery = (databases: readonly string[] | undefined): string => {
   const some = databases ? ` AND TABLE_SCHEMA IN (${databases.map((one) => escape(one)).join(", ")})` : "";
-  return `SELECT TABLE_SCHEMA db, TABLE_NAME name FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE'
+  return `SELECT TABLE_SCHEMA db, TABLE_NAME name, @@lower_case_table_names lower_case
+    FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE'
     AND ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN (${SYSTEM_DATABASES.map((one) => escape(one)).join(", ")})${some}
     ORDER BY TABLE_SCHEMA, TABLE_NAME`;
 };
@@ -149,17 +151,26 @@ class VerificationJob {
   private async run(): Promise<void> {
     if (this.wanted.outside === true) await this.connectToExternalSource();
     await this.assertDatabasesExist();
-    const [tables = []] = await this.reader.runBatch(
-      [buildTablesQuery(this.wanted.databases)],
-      QUERY_TIMEOUT_MS,
-    );
+    const tables = await this.listTables();
     this.updateReport({ tables: tables.length });
     for (const { db, name } of tables) {
-      this.updateReport({ at: `${String(db)}.${String(name)}` });
-      await this.compareTable(String(db), String(name));
+      this.updateReport({ at: `${db}.${name}` });
+      await this.compareTable(db, name);
       this.updateReport({ tablesDone: this.state.tablesDone + 1 });
     }
     this.updateReport({ at: undefined });
+  }
+
+  private async listTables(): Promise<readonly { readonly db: string; readonly name: string }[]> {
+    const { databases, excludedTables } = this.wanted;
+    const [rows = []] = await this.reader.runBatch([buildTablesQuery(databases)], QUERY_TIMEOUT_MS);
+    const scope = {
+      exclude: { tables: excludedTables },
+      lowerCaseTableNames: String(rows[0]?.["lower_case"]),
+    };
+    return rows
+      .map(({ db, name }) => ({ kind: "TABLE" as const, db: String(db), name: String(name) }))
+      .filter((table) => !isExcludedObject(table, scope));
   }
 
   /** A mistyped name would otherwise count as a database without differences. */

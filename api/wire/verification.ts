@@ -24,6 +24,8 @@ export const VERIFICATION_REQUEST_SCHEMA = objectSchema({
   databases: maybe(listSchema(nameSchema)),
   /** Compares the leader with its external source instead of with the other members. */
   outside: maybe(booleanSchema),
+  /** The tables that the migration leaves on the external source. */
+  excludedTables: maybe(listSchema(stringSchema)),
 });
 export type DataVerificationRequest = InferMessage<typeof VERIFICATION_REQUEST_SCHEMA>;
 

@@ -95,7 +95,12 @@ function buildVerifyRequest({
 }: OperationSituation): DataVerificationRequest {
   const outside = replicatesFromExternalServer(cluster.spec) && members.leader?.site?.phase === "follows";
   const { databases = outside ? cluster.spec.replicaOf?.databases : undefined } = spec.verify ?? {};
-  return { id: metadata.uid ?? metadata.name, ...(databases && { databases }), ...(outside && { outside }) };
+  const excludedTables = cluster.spec.replicaOf?.exclude?.tables;
+  return {
+    id: metadata.uid ?? metadata.name,
+    ...(databases && { databases }),
+    ...(outside && { outside, excludedTables }),
+  };
 }
 
 /** Pure. `databases` are those that the operation names. */
