@@ -96,11 +96,14 @@ test-feature: $(DEPS) ## Run all process and end-to-end tests of one feature, fo
 test-long: $(DEPS) ## Run the long test suites, which CI does not run
 	@$(TSX) scripts/test.ts long
 
-test-process: $(DEPS) ## Run the short and long tests of real agents and mysqld, without Kubernetes
+test-process: $(DEPS) ## Run the short and long tests of real agents and mysqld, without Kubernetes ## MYSQL=8.4 selects another series
 	@$(TSX) scripts/test.ts process
 
 test-series: $(DEPS) ## Run agent, backup and dump tests on another MySQL series (needs micromamba) ## MYSQL=8.0|8.4
 	@MYSQL=$(or $(MYSQL),8.0) $(TSX) scripts/test.ts series
+
+test-series-e2e: $(DEPS) ## Run the short end-to-end tests on another MySQL series (needs micromamba) ## MYSQL=8.4|8.0
+	@MYSQL=$(or $(MYSQL),8.4) npx vitest run --project e2e
 
 test-e2e: $(DEPS) ## Run the short and long end-to-end tests in the sandbox
 	@$(TSX) scripts/test.ts e2e

@@ -5,6 +5,8 @@ import { defineConfig } from "vitest/config";
 const TIMEOUT_MS = { unit: 60_000, process: 600_000, endToEnd: 900_000, coldStart: 3_600_000 } as const;
 
 const PROCESS = { testTimeout: TIMEOUT_MS.process, isolate: false, globalSetup: ["test/process/setup.ts"] };
+/** MySQL 9.7 wrote the fixtures of earlier releases, and no earlier series can open them. */
+const RELEASED_FIXTURES = (process.env["MYSQL"] ?? "9.7") === "9.7" ? ["test/released/*.test.ts"] : [];
 const END_TO_END = { testTimeout: TIMEOUT_MS.endToEnd, globalSetup: ["test/e2e/setup.ts"] };
 const DRILLS = {
   ...END_TO_END,
@@ -39,7 +41,7 @@ export default defineConfig({
       },
       defineSequentialProject(
         "process",
-        ["test/process/!(long)/*.test.ts", "test/released/*.test.ts", "test/faults/checker/*.test.ts"],
+        ["test/process/!(long)/*.test.ts", ...RELEASED_FIXTURES, "test/faults/checker/*.test.ts"],
         PROCESS,
       ),
       defineSequentialProject("process-long", ["test/process/long/*/*.test.ts"], PROCESS),

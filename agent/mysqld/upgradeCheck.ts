@@ -23,7 +23,8 @@ export async function findUpgradeIncompatibilities(
   const findings: UpgradeFinding[] = [];
   for (const rule of rules) {
     const message = describeIncompatibleObjects(rule, await session.query(rule.sql, QUERY_TIMEOUT_MS));
-    if (message !== undefined) findings.push({ message, unlessOption: rule.unlessOption });
+    if (message !== undefined)
+      findings.push({ message, unlessOption: rule.unlessOption, isHeuristic: rule.isHeuristic });
   }
   return findings;
 }

@@ -17,6 +17,8 @@ export interface UpgradeIncompatibility {
   readonly remedy: string;
   /** An option of the new series that restores the former behaviour when it is ON. */
   readonly unlessOption?: string;
+  /** The rule searches text, so the verdict of the new series' own parser overrides it. */
+  readonly isHeuristic?: true;
 }
 
 /** Roles and MySQL's own accounts never log in. */
@@ -82,6 +84,7 @@ export const listUpgradeIncompatibilities = (version: string): readonly UpgradeI
     what: "stored programs that use removed statements such as SHOW MASTER STATUS or START SLAVE",
     sql: PROGRAMS,
     isAffected: (code) => REMOVED_STATEMENT.test(code),
+    isHeuristic: true,
     remedy: "use the replacements, such as SHOW BINARY LOG STATUS and START REPLICA",
   },
   {

@@ -4,6 +4,8 @@
  */
 import { BACKUP_FOLDERS } from "../../api/wire/backups";
 import { containsGtidSet, parseGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
+import { listIntermediateSeries } from "../../api/mysql/series";
+import { compareSeries, getMysqlSeriesName } from "../../api/mysql/versions";
 import { LABEL } from "../../api/kinds/labels";
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../api/kinds/names";
@@ -18,21 +20,28 @@ export interface RebuildBackupCriteria {
   readonly clusterId: string;
   /** The GTIDs that were purged from the primary's binary logs. Absent if its agent does not report them. */
   readonly purged?: GtidText;
+  /** The series that the rebuilt instance will run. */
+  readonly series?: string;
 }
 
 /** Returns the newest successful backup that contains all purged transactions. Pure. */
 export function chooseRebuildBackup(
   backups: readonly MySQLBackup[],
-  { cluster, clusterId, purged }: RebuildBackupCriteria,
+  { cluster, clusterId, purged, series }: RebuildBackupCriteria,
 ): RebuildBackupChoice {
   const endedMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
-  const candidates = backups
+  const physical = backups
     .filter(
       ({ metadata, status }) => metadata.deletionTimestamp === undefined && isUsableBackup(status, clusterId),
     )
     .sort((a, b) => endedMs(b) - endedMs(a));
+  const candidates = physical.filter(({ status }) => canOpen(series, status?.version));
   const [newest] = candidates;
   const remedy = "Take a new backup, or set rebuild.from: clone.";
+  if (!newest && physical.length > 0)
+    return {
+      refused: `The backups of ${cluster} are from versions whose data MySQL ${series} cannot open. ${remedy}`,
+    };
   if (!newest) return { refused: `${cluster} has no successful physical backup in its namespace. ${remedy}` };
   const purgedGtids = parseGtidSet(purged ?? "");
   // A GTID set that is too long for the status is stored only in the manifest. If that backup is too old, the
@@ -43,6 +52,15 @@ export function chooseRebuildBackup(
   if (found) return { name: found.metadata.name };
   const what = `The newest backup, ${newest.metadata.name}, is too old: the primary has purged the binary logs that are needed to catch up from it`;
   return { refused: `${what}. ${remedy}` };
+}
+
+/** A server opens the data of its own series and of the previous one. */
+function canOpen(series: string | undefined, backupVersion: string | undefined): boolean {
+  if (series === undefined || backupVersion === undefined) return true;
+  return (
+    compareSeries(backupVersion, series) <= 0 &&
+    listIntermediateSeries(getMysqlSeriesName(backupVersion), series).length === 0
+  );
 }
 
 /** A status is untrusted input, so a malformed GTID set returns false. */
@@ -59,7 +77,7 @@ const isUsableBackup = (status: MySQLBackup["status"], clusterId: string): boole
   status?.phase === "Succeeded" && status.path?.startsWith(`${clusterId}/${BACKUP_FOLDERS.clone}/`) === true;
 
 export async function findRebuildBackup(
-  { kube, namespace, name, clusterId }: ReconcileContext,
+  { kube, namespace, name, clusterId, cluster }: ReconcileContext,
   purged: GtidText | undefined,
 ): Promise<RebuildBackupChoice> {
   const backups = await kube.list<MySQLBackup & KubeObject>({
@@ -68,5 +86,10 @@ export async function findRebuildBackup(
     namespace,
     labels: { [LABEL.cluster]: name },
   });
-  return chooseRebuildBackup(backups, { cluster: name, clusterId, ...(purged !== undefined && { purged }) });
+  return chooseRebuildBackup(backups, {
+    cluster: name,
+    clusterId,
+    purged,
+    series: getMysqlSeriesName(cluster.spec.version),
+  });
 }

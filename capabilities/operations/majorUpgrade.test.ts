@@ -62,6 +62,7 @@ class UpgradeWorld extends OperationTestHarness {
   async advance(steps: number, isDone = () => false): Promise<void> {
     for (let step = 0; step < steps && !isDone(); step++) {
       await this.run();
+      this.finishSchemaChecks();
       this.startPods();
     }
   }
@@ -141,11 +142,26 @@ describe("rollback", () => {
     const world = await UpgradeWorld.create({ instances });
     world.newSeriesStarts = false;
     world.upgrade();
-    await world.advance(6);
+    await world.advance(8);
     world.nowMs += 60_000;
     expect((await world.finish()).result).toContain(advice);
     await world.advance(4);
     expect([world.version, world.cluster().status?.phase]).toEqual(["8.0", "Ready"]);
+  });
+
+  test("is followed by a rebuild that starts with the instance that blocks the rollout, in any order", async () => {
+    const world = await UpgradeWorld.create({ update: { primary: "manual" } });
+    for (const name of world.voters) {
+      const metadata = { name: `data-${name}-0`, namespace: "retail", uid: name };
+      world.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
+    }
+    world.upgrade();
+    await world.advance(MAX_STEPS, () => world.converted.size === 2);
+    world.cancel("up");
+    await world.advance(5);
+    world.createOperation("rebuild", { type: "rebuild", rebuild: { instances: ["shop-1", "shop-2"] } });
+    await world.advance(3);
+    expect(world.listDeleteCalls("PersistentVolumeClaim")).toEqual([expect.stringContaining("shop-2")]);
   });
 
   test("does not happen when all instances are converted and then fail to start", async () => {
@@ -190,7 +206,7 @@ describe("verification", () => {
   test("fails when an incompatible account was created during the rollout", async () => {
     const world = await UpgradeWorld.create();
     world.upgrade();
-    await world.advance(3);
+    await world.advance(MAX_STEPS, () => world.converted.size === 1);
     world.agents.gone = [NATIVE];
     expect(await world.finish()).toMatchObject({
       phase: "Failed",
@@ -242,11 +258,11 @@ describe("a direct edit of spec.version", () => {
     const world = await UpgradeWorld.create();
     for (const version of ["8.4", "8.0"]) {
       world.edit({ version });
-      await world.advance(1);
+      await world.advance(2);
     }
     world.agents.gone = [NATIVE];
     world.edit({ version: "8.4" });
-    await world.advance(1);
+    await world.advance(2);
     expect(world.condition("Stalled").reason).toBe("UpgradeBlocked");
   });
 
@@ -270,7 +286,7 @@ test.each(["operation", "edit"])("an %s replaces one released agent to run the c
   };
   if (way === "edit") world.edit({ version: "8.4" });
   else world.upgrade();
-  await world.advance(5);
+  await world.advance(7);
   expect(world.agents.asked).toEqual(["renew shop-2 new"]);
   expect(world.status("up").result ?? world.condition("Stalled").message).toContain("legacy@%");
   expect(world.converted.size).toBe(0);

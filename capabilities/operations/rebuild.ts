@@ -57,7 +57,7 @@ export const rebuildProcedure: OperationProcedure<RebuildFacts, WipeVolumeEffect
   async read(context, situation) {
     const facts = await readRebuildFacts(context, situation);
     const getStage = (name: string) => determineStage({ ...situation, ...facts }, name).at;
-    const current = listTargets(situation).find((name) => getStage(name) !== "done");
+    const current = findCurrentTarget({ ...situation, ...facts });
     const next = situation.members.all.find(({ name }) => name === current && getStage(name) === "waiting");
     const hold = next && (await checkReplacement(context, next, { replacesVolume: true }));
     return { ...facts, preflightWait: hold?.waitsFor };
@@ -100,9 +100,26 @@ export const rebuildProcedure: OperationProcedure<RebuildFacts, WipeVolumeEffect
 const listTargets = ({ operation }: OperationSituation): readonly string[] =>
   operation.spec.rebuild?.instances ?? [];
 
+/**
+ * An instance that is not ready goes before the others, whose rebuild would wait for it, or for a rolling
+ * restart that it blocks.
+ */
+function findCurrentTarget(situation: RebuildSituation): string | undefined {
+  const remaining = listTargets(situation).filter((name) => determineStage(situation, name).at !== "done");
+  const isUnready = (name: string): boolean =>
+    situation.members.all.some(
+      (one) => one.name === name && describeReadinessWait(one, situation) !== undefined,
+    );
+  return (
+    remaining.find((name) => determineStage(situation, name).at !== "waiting") ??
+    remaining.find(isUnready) ??
+    remaining[0]
+  );
+}
+
 function decide(situation: RebuildSituation, onlyFinish = false): OperationDecision<WipeVolumeEffect> {
   const names = listTargets(situation);
-  const current = names.find((name) => determineStage(situation, name).at !== "done");
+  const current = findCurrentTarget(situation);
   const steps = buildSteps(situation);
   if (current === undefined) {
     return { steps, end: buildSucceededOutcome(describeResult(situation, names)) };

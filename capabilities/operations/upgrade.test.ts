@@ -110,6 +110,9 @@ test.each([
     w.agents.members.set(name, { ...member, mysqlVersion: "8.4.2" });
   w.createOperation("up", { type: "upgrade", upgrade: { version: "9.7", checkOnly: true } });
   await w.run();
+  await w.run();
+  w.finishSchemaChecks();
+  await w.run();
   expect(w.status("up")).toMatchObject({ phase, result: expect.stringMatching(says) });
   expect(spec()).toEqual({ version: "9.7", image: "corp/mysql:9.7.4" });
 });

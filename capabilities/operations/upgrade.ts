@@ -6,6 +6,7 @@
 import { getErrorMessage } from "../../lib/errorMessage";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { extractPatchVersion, getMysqlSeriesName } from "../../api/mysql/versions";
+import { listRemovedOptions } from "../../api/plan/removedOptions";
 import { sortInRestartOrder } from "../../api/plan/rollout";
 import { isDefinitiveApiRejection } from "../../lib/kube/errors";
 import { toObjectRef } from "../../lib/kube/objects";
@@ -24,7 +25,8 @@ import {
   type OperationSituation,
 } from "./decision";
 import type { OperationOutcome, OperationStepState } from "./status";
-import { checkUpgradeCompatibility, describeUpgradeProblems } from "./upgradeCheck";
+import { cancelSchemaCheck } from "./schemaCheck";
+import { checkAfterUpgrade, checkBeforeUpgrade } from "./upgradeCheck";
 import { describeUpgradeStartFailure } from "./upgradeFailure";
 import type { UpgradeCheckState } from "../core/run/observed";
 import { findPreflightFailure } from "./preflightFailure";
@@ -65,14 +67,7 @@ const buildSteps = (...phases: readonly [Phase, ...Phase[]]): readonly Operation
   STEP_NAMES.map((name, at) => ({ name, phase: phases[at] ?? phases.at(-1) ?? "Pending" }));
 
 export const upgradeProcedure: OperationProcedure<Facts, WriteVersion> = {
-  async read(context, situation) {
-    const isDue = isMajor(situation) && (needsCheck(situation) || isRolledOut(situation));
-    return {
-      check: isDue
-        ? await checkUpgradeCompatibility(context, getMysqlSeriesName(getUpgradeRequest(situation).version))
-        : { problems: [] },
-    };
-  },
+  read: async (context, situation) => ({ check: await runDueCheck(context, situation) }),
   begin(situation) {
     const { version, image } = situation.cluster.spec;
     const series = getPreviousSeries(situation);
@@ -100,6 +95,26 @@ export const upgradeProcedure: OperationProcedure<Facts, WriteVersion> = {
   },
   act: writeVersion,
 };
+
+async function runDueCheck(
+  context: ReconcileContext,
+  situation: OperationSituation,
+): Promise<UpgradeCheckState> {
+  if (!isMajor(situation)) return { problems: [] };
+  const { cluster, operation } = situation;
+  const spec = cluster.heldSpec ?? cluster.spec;
+  const { version, image = spec.image } = getUpgradeRequest(situation);
+  if (!needsCheck(situation))
+    return isRolledOut(situation)
+      ? checkAfterUpgrade(context, getMysqlSeriesName(version))
+      : { problems: [] };
+  // The Job runs the requested image, so the operation must have passed validation.
+  if (operation.status?.phase !== "Running") return { waitsFor: "the upgrade check to start" };
+  const request = { spec: { ...spec, version, image }, operation: operation.metadata.uid };
+  if (operation.spec.cancel !== true) return checkBeforeUpgrade(context, request);
+  await cancelSchemaCheck(context, request);
+  return { waitsFor: "the upgrade check to be cancelled" };
+}
 
 const getUpgradeRequest = ({ operation }: OperationSituation) => operation.spec.upgrade ?? { version: "" };
 
@@ -174,14 +189,19 @@ function evaluateCheck(situation: UpgradeSituation): OperationDecision<WriteVers
           "The agents are from an older release that lacks some checks. Set spec.update.agent: now, and check again.",
         )
       : { steps: buildSteps("Running", "Pending"), ...check };
-  if (check.problems.length > 0) return refuse(describeUpgradeProblems(cluster, version, check.problems));
+  const { warnings = [] } = check;
+  const options = checkOnly === true ? listRemovedOptions(cluster.spec, version) : [];
+  const problems = [
+    ...options.map((key) => `Remove spec.config.${key}, which MySQL ${version} does not have.`),
+    ...check.problems,
+  ];
+  if (problems.length > 0) return refuse([...problems, ...warnings].join(" "));
   if (checkOnly !== true)
     return { steps: buildSteps("Succeeded", "Pending"), waitsFor: "the upgrade to start" };
+  const passed = `The upgrade check passed: ${cluster.metadata.name} uses no features that were removed in MySQL ${version}.`;
   return {
     steps: buildSteps("Succeeded", "Skipped"),
-    end: buildSucceededOutcome(
-      `The upgrade check passed: ${cluster.metadata.name} uses no features that were removed in MySQL ${version}.`,
-    ),
+    end: buildSucceededOutcome([passed, ...warnings].join(" ")),
   };
 }
 
@@ -225,7 +245,7 @@ function buildRolloutSteps(situation: OperationSituation): readonly OperationSte
 
 /** An image can contain any version, and clients can create incompatible objects during the rollout. */
 function verifyUpgrade(situation: UpgradeSituation): OperationDecision<WriteVersion> {
-  const { check, cluster } = situation;
+  const { check } = situation;
   const { version } = getUpgradeRequest(situation);
   const currentSteps = buildSteps("Succeeded", "Succeeded", "Succeeded", "Succeeded", "Succeeded", "Running");
   const running = listDataInstances(situation).map(({ name, member }) => ({
@@ -248,9 +268,7 @@ function verifyUpgrade(situation: UpgradeSituation): OperationDecision<WriteVers
     ? { steps: buildSteps("Succeeded"), end: buildSucceededOutcome(result) }
     : {
         steps: currentSteps,
-        end: buildFailedOutcome(
-          `${result} However, ${describeUpgradeProblems(cluster, version, check.problems)}`,
-        ),
+        end: buildFailedOutcome(`${result} However, ${check.problems.join(" ")}`),
       };
 }
 

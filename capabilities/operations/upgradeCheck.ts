@@ -5,6 +5,7 @@ import { ANNOTATION } from "../../api/kinds/labels";
 import { toBareOptionName } from "../../api/mysql/options";
 import { getMysqlSeriesName } from "../../api/mysql/versions";
 import { collectRequestedOptions } from "../../api/plan/effectiveOptions";
+import type { UpgradeFinding } from "../../api/wire/upgradeCheck";
 import { toObjectRef } from "../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../core/cluster/cluster";
 import type { Reconciler } from "../core/run/reconciler";
@@ -12,26 +13,78 @@ import type { ReconcileContext } from "../core/run/context";
 import type { ObservedClusterState, UpgradeCheckState } from "../core/run/observed";
 import { REQUEUE_BLOCKED_MS } from "../core/run/requeueDelays";
 import { trueCondition, stalledCondition } from "../core/run/status/facts";
+import { runSchemaCheck, SCHEMA_CHECK_PERMISSIONS, type UpgradeRequest } from "./schemaCheck";
+import { SCHEMA_RECHECK_MINUTES } from "./schemaCheckJob";
+
+const NO_PRIMARY = { waitsFor: "a primary to run the upgrade check" };
+const REPLICA_CLUSTER_WARNING =
+  "The schema was not tried on the new version, because this is a replica cluster. Run the check on its source too.";
+
+/** Reports the findings of the agent and of the target version's mysqld together. */
+export async function checkBeforeUpgrade(
+  context: ReconcileContext,
+  request: UpgradeRequest,
+): Promise<UpgradeCheckState> {
+  const { cluster, members } = context;
+  const series = getMysqlSeriesName(request.spec.version);
+  if (!members.leader) return NO_PRIMARY;
+  const phase = members.leader.site?.phase;
+  // A replica cluster has only its source's accounts, so it cannot give the Job one.
+  const isReplica = phase === "follows" || phase === "returns";
+  // The Job comes first, so that the agent does not scan the data dictionary at every poll.
+  const schema = isReplica
+    ? { problems: [], warnings: [REPLICA_CLUSTER_WARNING] }
+    : await runSchemaCheck(context, request);
+  if ("waitsFor" in schema) return schema;
+  const findings = await queryAgents(context, series);
+  if ("waitsFor" in findings) return findings;
+  const suspected = findings.filter(({ isHeuristic }) => isHeuristic === true && !isReplica);
+  const certain = findings.filter((finding) => !suspected.includes(finding));
+  return {
+    problems: [...describeFindings(cluster, series, certain), ...schema.problems],
+    warnings: [
+      ...(schema.warnings ?? []),
+      ...suspected.map(
+        ({ message }) => `A text search, which includes strings and comments, suggests ${message}.`,
+      ),
+    ],
+  };
+}
+
+/** The new version has opened the schema by now, but accounts and tables may still be unusable. */
+export async function checkAfterUpgrade(
+  context: ReconcileContext,
+  series: string,
+): Promise<UpgradeCheckState> {
+  const findings = await queryAgents(context, series);
+  if ("waitsFor" in findings) return findings;
+  return {
+    problems: describeFindings(
+      context.cluster,
+      series,
+      findings.filter(({ isHeuristic }) => isHeuristic !== true),
+    ),
+  };
+}
 
 /**
  * Queries the primary, or a caught-up replica if the primary's agent is from a release that lacks some
  * checks.
  */
-export async function checkUpgradeCompatibility(
+async function queryAgents(
   context: ReconcileContext,
   series: string,
-): Promise<UpgradeCheckState> {
+): Promise<readonly UpgradeFinding[] | Extract<UpgradeCheckState, { waitsFor: string }>> {
   const { agents, cluster, members, observed } = context;
   const primary = members.all.find(({ name }) => name === members.leader?.name);
-  if (!primary || !observed.credentials) return { waitsFor: "a primary to run the upgrade check" };
+  if (!primary || !observed.credentials) return NO_PRIMARY;
   const replicas = members.all.filter(
     (one) => one !== primary && one.kind === "voter" && members.findHealthProblem(one) === undefined,
   );
   for (const address of [primary, ...replicas].flatMap((one) => getAgentAddress(context, one) ?? [])) {
     try {
       const findings = await agents.checkUpgrade(address, observed.credentials, series);
-      const unresolved = findings.filter(({ unlessOption }) => !isEnabled(cluster, unlessOption));
-      return { problems: unresolved.map(({ message }) => message) };
+      return findings.filter(({ unlessOption }) => !isEnabled(cluster, unlessOption));
     } catch (error) {
       if (!(error instanceof AgentTooOldError))
         return { waitsFor: `the upgrade check: ${getErrorMessage(error)}` };
@@ -45,12 +98,16 @@ const isEnabled = ({ spec, heldSpec = spec }: DefaultedCluster, option: string |
     ([name, value]) => toBareOptionName(name) === option && /^(on|1|true|force.*|)$/i.test(String(value)),
   );
 
-export const describeUpgradeProblems = (
+function describeFindings(
   { metadata }: DefaultedCluster,
-  version: string | number,
-  problems: readonly string[],
-): string =>
-  `MySQL ${version} no longer supports features that ${metadata.name} uses: ${problems.join("; ")}.`;
+  series: string,
+  findings: readonly UpgradeFinding[],
+): readonly string[] {
+  const features = findings.map(({ message }) => message).join("; ");
+  return findings.length === 0
+    ? []
+    : [`MySQL ${series} no longer supports features that ${metadata.name} uses: ${features}.`];
+}
 
 async function reconcileUpgradeCheck(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { cluster, kube } = context;
@@ -65,7 +122,7 @@ async function reconcileUpgradeCheck(context: ReconcileContext): Promise<Partial
     if ((annotations?.[ANNOTATION.upgradeChecked] ?? series) !== series) await record(null);
     return {};
   }
-  const check = await checkUpgradeCompatibility(context, series);
+  const check = await checkBeforeUpgrade(context, { spec: cluster.heldSpec });
   if ("waitsFor" in check) return { upgradeCheck: check, needsCurrentAgents: check.needsCurrentAgents };
   if (check.problems.length === 0) await record(series);
   return { upgradeCheck: check };
@@ -76,19 +133,22 @@ async function reconcileUpgradeCheck(context: ReconcileContext): Promise<Partial
  */
 export const upgradeCheckReconciler: Reconciler = {
   name: "upgradeCheck",
+  rights: SCHEMA_CHECK_PERMISSIONS,
   reconcile: reconcileUpgradeCheck,
   conditions({ cluster, observed: { upgradeCheck: check = { problems: [] } } }) {
     if (!cluster.heldSpec || isStopRequested(cluster)) return [];
     const { version } = cluster.heldSpec;
     if ("problems" in check && check.problems.length > 0) {
-      const outcome = `The cluster stays on ${cluster.spec.version} until this is corrected or spec.version is reverted.`;
+      const outcome = `The cluster stays on ${cluster.spec.version} until this is corrected or spec.version is reverted. The schema is checked again every ${SCHEMA_RECHECK_MINUTES} minutes.`;
       return [
-        stalledCondition(
-          "UpgradeBlocked",
-          `${describeUpgradeProblems(cluster, version, check.problems)} ${outcome}`,
-        ),
+        stalledCondition("UpgradeBlocked", [...check.problems, ...(check.warnings ?? []), outcome].join(" ")),
       ];
     }
+    // The previous verdict stands while the same spec is checked again.
+    const { conditions = [], observedGeneration } = cluster.status ?? {};
+    const blocked = conditions.find(({ type, reason }) => type === "Stalled" && reason === "UpgradeBlocked");
+    if ("waitsFor" in check && blocked && observedGeneration === cluster.metadata.generation)
+      return [stalledCondition("UpgradeBlocked", blocked.message)];
     const state = "waitsFor" in check ? `is waiting for ${check.waitsFor}` : "is about to begin";
     return [
       { ...trueCondition("Reconciling", `The upgrade to MySQL ${version} ${state}.`), reason: "Updating" },

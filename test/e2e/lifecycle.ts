@@ -9,6 +9,7 @@ import { readSecret } from "../kit/cluster/read";
 import { deleteCluster } from "../kit/cluster/create";
 import { isDataConsistent, checkDataConsistency, formatConsistencyReport } from "../kit/clients/consistency";
 import type { ClusterStateSnapshot } from "../kit/cluster/snapshot";
+import { TESTED_MYSQL_SERIES } from "../kit/process/mysqlPackage";
 import { waitFor } from "../kit/waits";
 import { WriteLoadGenerator } from "../kit/clients/writers";
 import { kubectl } from "../../sandbox/kube";
@@ -35,6 +36,7 @@ async function expectReady({ cluster, pods }: ClusterStateSnapshot): Promise<voi
   await kubectl(["-n", E2E_NAMESPACE, "wait", "mysqlcluster/shop", "--for=condition=Ready", "--timeout=10s"]);
   const status = cluster?.status;
   expect(status).toMatchObject({ ready: "3/3", instances: 3, phase: "Ready" });
+  expect(status?.version).toContain(TESTED_MYSQL_SERIES);
   const conditions = new Map(status?.conditions?.map(({ type, status: is }) => [type, is]));
   for (const good of ["Ready", "Available", "FaultTolerant", "Replicating"])
     expect(conditions.get(good), good).toBe("True");

@@ -8,6 +8,9 @@ import { join } from "node:path";
 import { deleteNamespace, ensureNamespace } from "../kit/cluster/create";
 import { ensureInstalledInSandbox } from "../kit/cluster/install";
 import { runTimedStep } from "../kit/command/terminal";
+import { IS_TESTING_SHIPPED_SERIES, TESTED_MYSQL_SERIES } from "../kit/process/mysqlPackage";
+import { buildMysqlSeriesImage } from "../kit/seriesImage";
+import { loadImageArchive } from "../../sandbox/images";
 import { kubectl } from "../../sandbox/kube";
 import { withFileLock, readLockHolder, isLockHolderAlive } from "../../sandbox/lock";
 import { FAILURE_DIAGNOSTICS_DIR } from "./diagnostics";
@@ -57,6 +60,7 @@ async function prepareSandbox(): Promise<void> {
   rmSync(FAILURE_DIAGNOSTICS_DIR, { recursive: true, force: true });
   clearWriteGaps();
   await ensureInstalledInSandbox(runTimedStep);
+  if (!IS_TESTING_SHIPPED_SERIES) await loadImageArchive(await buildMysqlSeriesImage(TESTED_MYSQL_SERIES));
   // An older cluster may run an older image.
   await deleteNamespace(E2E_NAMESPACE);
   await ensureNamespace(E2E_NAMESPACE);

@@ -47,7 +47,7 @@ test("reports every option that the new series has removed, and rejects skipping
     spec: { version, config: { innodb_log_file_size: "1G", temptable_use_mmap: "OFF" } },
     status: { version: `${version}.2`, primary: "shop-1", members: HEALTHY_MEMBERS },
   });
-  const said = await getOperationMessages(to({ version: "9.7", checkOnly: true }), old("8.4"));
+  const said = await getOperationMessages(to({ version: "9.7" }), old("8.4"));
   const refused = (option: string) =>
     expect.stringContaining(
       `the resulting spec of shop would be invalid: spec.config.${option}: unknown to MySQL 9.7.4. `,
@@ -56,4 +56,14 @@ test("reports every option that the new series has removed, and rejects skipping
   expect((await getOperationMessages(to({ version: "9.7" }), old("8.0")))[0]).toMatch(
     /an upgrade cannot skip 8\.4; got 8\.0/,
   );
+});
+
+test("admits checkOnly despite a removed option, so that the check can report all problems together", async () => {
+  const cluster = {
+    spec: { version: "8.4", config: { temptable_use_mmap: "OFF" } },
+    status: { version: "8.4.2", primary: "shop-1", members: HEALTHY_MEMBERS },
+  };
+  const messages = await getOperationMessages(to({ version: "9.7", checkOnly: true }), cluster);
+  expect(messages).toContainEqual(expect.stringMatching(/^plan: check only/));
+  expect(messages).toContainEqual(expect.stringContaining("temptable_use_mmap: unknown to MySQL 9.7.4"));
 });

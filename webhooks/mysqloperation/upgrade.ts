@@ -4,7 +4,8 @@
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import { formatFieldPath, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { listRemovedOptions } from "../../api/plan/removedOptions";
+import { createAdvice, formatFieldPath, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { mapFieldsToGitOpsTools } from "../../api/kinds/gitOpsManagers";
 import { warnGitOpsManagedField } from "../common/fieldManagers";
 import { reviewClusterChange } from "../mysqlcluster/validate";
@@ -22,6 +23,7 @@ export const upgradeOperationRules: OperationTypeRules = {
   plan(operation, { cluster }) {
     const lines = reviewAsClusterChange(operation, cluster).filter(({ severity }) => severity === "plan");
     const isCheckOnly = operation.spec.upgrade?.checkOnly === true;
+    if (isCheckOnly && lines.length === 0) return ["check only: nothing changes now"];
     return [
       ...(isCheckOnly ? ["check only: nothing changes now; the upgrade would do the following:"] : []),
       ...lines.map(({ message }) => message),
@@ -58,9 +60,18 @@ function validateTargetVersion({
   facts: { cluster },
 }: OperationAdmissionChange): readonly ValidationProblem[] {
   if (!cluster) return [];
+  const { version = "", checkOnly } = next.spec.upgrade ?? {};
+  // The check reports these options itself, together with everything else that it finds.
+  const removed = checkOnly === true ? listRemovedOptions(cluster.spec, version) : [];
+  const isLeftToCheck = ({ path: [, field, key] }: ValidationProblem): boolean =>
+    field === "config" && removed.includes(String(key));
   return reviewAsClusterChange(next, cluster)
     .filter(({ severity }) => severity !== "plan")
-    .map((problem) => relocateProblem(problem, cluster));
+    .map((problem) =>
+      isLeftToCheck(problem)
+        ? createAdvice(BLOCK, `${formatFieldPath(problem.path)}: ${problem.message}`)
+        : relocateProblem(problem, cluster),
+    );
 }
 
 /** Moves an error to the operation's path. An error in another field keeps its path in the message. */

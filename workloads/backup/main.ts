@@ -2,8 +2,8 @@
  * Entry point of the backup bundle.
  *
  * Jobs run `backup.js COMMAND CONFIG`, where COMMAND is backup, snapshot, dump, restore, databases, exchange,
- * init, move-in, clone, adopt, list or delete. The commands `archive` (the binary log archiver), `link`
- * (the replication link) and `binlog-gateway` run until they are terminated.
+ * init, move-in, clone, adopt, upgrade-check, list or delete. The commands `archive` (the binary log
+ * archiver), `link` (the replication link) and `binlog-gateway` run until they are terminated.
  *
  * CONFIG is a JSON file written by the controller (see api/wire/), or `-` for standard input. The result or
  * the error is written as JSON to the termination message, and the exit code is 0 or 1.
@@ -28,6 +28,7 @@ import type {
   BackupStoreConfig,
 } from "../../api/wire/backups";
 import type { AdoptSnapshotConfig, SnapshotJobConfig } from "../../api/wire/snapshots";
+import type { SchemaCheckJobConfig } from "../../api/wire/upgradeCheck";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { runArchiver } from "./archiver/archiver";
 import { extractBackupPaths } from "./catalog/layout";
@@ -44,6 +45,7 @@ import { takeLogicalBackup } from "./dump/dump";
 import { runBinlogGateway } from "../binlogGateway/gateway";
 import { runReplicationLink } from "../link/link";
 import { copyExternalServer } from "../migration/initialCopy";
+import { checkSchemaForUpgrade } from "./upgradeCheck/checkSchema";
 import { initialiseFromSql } from "./dump/init";
 import { findLogicalBackup, restoreLogicalBackup } from "./dump/restore";
 import { openBackupStore } from "./store/open";
@@ -144,6 +146,8 @@ const STANDALONE_COMMANDS = {
     runBootstrapCommand(() => cloneCluster(config, dependencies)),
   adopt: (config: AdoptSnapshotConfig, dependencies: CommandDependencies) =>
     runBootstrapCommand(() => adoptSnapshotVolume(config, dependencies)),
+  "upgrade-check": (config: SchemaCheckJobConfig, { signal }: CommandDependencies) =>
+    checkSchemaForUpgrade(config, { signal, log }),
   exchange: (config: DatabaseSwapConfig, { signal }: CommandDependencies) =>
     runDatabaseSwapStep(config, signal),
   archive: (config: ArchiverConfig, { signal }: CommandDependencies) => archive(config, signal),
@@ -157,7 +161,13 @@ const STANDALONE_COMMANDS = {
   },
 } as const;
 
-const COMMANDS_WITHOUT_PROGRESS: readonly string[] = ["exchange", "archive", "link", "binlog-gateway"];
+const COMMANDS_WITHOUT_PROGRESS: readonly string[] = [
+  "exchange",
+  "upgrade-check",
+  "archive",
+  "link",
+  "binlog-gateway",
+];
 
 type Commands<Has> = Readonly<Record<string, (config: never, dependencies: Has) => Promise<object>>>;
 

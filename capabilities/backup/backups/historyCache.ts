@@ -7,6 +7,7 @@
  */
 import { coversAllDatabases, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { compareSeries } from "../../../api/mysql/versions";
 import { getRecordClusterKey, type NamespacePredicate } from "../../core/records/openRecords";
 import { createAllowedNamespaceCheck } from "../../core/records/store";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
@@ -32,6 +33,8 @@ export class BackupHistoryCache {
   private expectations: ReadonlyMap<string, readonly ScheduledBackupExpectation[]> = new Map();
   /** Each cluster's ID as of its latest reconcile. */
   private readonly clusterIds = new Map<string, string>();
+  /** The MySQL version of each cluster's primary as of its latest reconcile. */
+  private readonly versions = new Map<string, string>();
   /**
    * Snapshot limitations that this controller has discovered, by cluster. The cluster's status persists them.
    */
@@ -63,6 +66,7 @@ export class BackupHistoryCache {
         name: metadata.name,
         endedMs,
         store,
+        version: getPhysicalVersion(backup),
         ...parseClusterId(status?.path),
         ...getFailure(backup),
       });
@@ -92,6 +96,11 @@ export class BackupHistoryCache {
     this.clusterIds.set(cluster, clusterId);
   }
 
+  /** A backup of a newer series does not count, because the upgrade has been or may be rolled back. */
+  setVersion(cluster: string, version: string | undefined): void {
+    if (version !== undefined) this.versions.set(cluster, version);
+  }
+
   /**
    * Counts only backups from namespaces that the cluster allows, because a MySQLBackup can name any cluster.
    * `stores` are the names of the cluster's stores, the default first.
@@ -110,7 +119,11 @@ export class BackupHistoryCache {
     const own = all.filter(isOwn);
     const newest = (found: readonly FinishedBackup[]): FinishedBackup | undefined =>
       found.reduce<FinishedBackup | undefined>((a, b) => (a && a.endedMs >= b.endedMs ? a : b), undefined);
-    const good = newest(own.filter(({ failure }) => failure === undefined));
+    const running = this.versions.get(cluster);
+    const isTooNew = ({ version }: FinishedBackup): boolean =>
+      version !== undefined && running !== undefined && compareSeries(version, running) > 0;
+    const good = newest(own.filter((one) => one.failure === undefined && !isTooNew(one)));
+    const tooNew = newest(own.filter(isTooNew));
     const failed = newest(unresolvedFailures(own, stores));
     const former = good ? undefined : newest(all.filter((one) => one.failure === undefined && !isOwn(one)));
     const expected = (this.expectations.get(cluster) ?? [])
@@ -119,6 +132,7 @@ export class BackupHistoryCache {
     return {
       ...(good && { good }),
       ...(failed && { failed }),
+      ...(tooNew && { tooNew }),
       ...(former && { former }),
       ...(expected.length > 0 && { expectedSinceMs: Math.max(...expected) }),
     };
@@ -142,6 +156,9 @@ export class BackupHistoryCache {
     });
   }
 }
+
+const getPhysicalVersion = ({ spec, status }: MySQLBackup): string | undefined =>
+  spec.method === "dump" ? undefined : status?.version;
 
 const getStoreName = (backup: MySQLBackup): string | undefined =>
   backup.status?.store ? getRecordedBackupStore(backup).name : backup.spec.store;

@@ -29,6 +29,7 @@ export async function reconcileBackups(
   const store = getRecordStoreFromContext(context, known.open);
   const active = store && (await processQueue({ context, store, known }));
   known.book.setClusterId(key, clusterId);
+  known.book.setVersion(key, cluster.status?.version);
   const summary = known.book.summariseCluster(cluster);
   const noSnapshots = known.book.getSnapshotLimitation(key) ?? cluster.status?.backup?.noSnapshots;
   const facts = { ...(final && { final }), ...(noSnapshots && { noSnapshots }) };

@@ -41,12 +41,12 @@ export function buildRecoverableCondition({
 }
 
 function evaluateHistory(
-  { good: last, failed, former, expectedSinceMs = 0 }: BackupHistorySummary,
+  { good: last, failed, former, tooNew, expectedSinceMs = 0 }: BackupHistorySummary,
   cluster: string,
 ): ConditionFinding {
   const known = last
     ? `The last successful backup is ${describeBackup(last)}.`
-    : describeMissingBackup(cluster, former);
+    : describeMissingBackup(cluster, { former, tooNew });
   if (failed) {
     const remedy =
       last && last.endedMs >= failed.endedMs
@@ -69,10 +69,13 @@ function evaluateHistory(
   return trueCondition("Recoverable", known);
 }
 
-const describeMissingBackup = (cluster: string, former: FinishedBackup | undefined): string =>
-  former === undefined
+function describeMissingBackup(cluster: string, { former, tooNew }: BackupHistorySummary): string {
+  if (tooNew)
+    return `${cluster} has no backup that its MySQL version can restore: backup ${describeBackup(tooNew)} is from MySQL ${tooNew.version}. Create a MySQLBackup with spec.from: primary.`;
+  return former === undefined
     ? `${cluster} has no successful backup yet.`
     : `${cluster} has no successful backup of its current data: backup ${describeBackup(former)} was taken before the data was replaced. Create a MySQLBackup.`;
+}
 
 const describeBackup = ({ name, endedMs }: FinishedBackup): string =>
   `${name} (${formatRfc3339(new Date(endedMs))})`;

@@ -7,9 +7,11 @@ import { parseDurationMs } from "../../../api/kinds/duration";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { formatStoreUrl, type ClusterStoreEntry } from "../../../api/kinds/storeLocation";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { isImageUpgradePending } from "../../core/cluster/instance";
 import type { OwnerReference } from "../../../lib/kube/objects";
 import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
 import type { ReconcileContext } from "../../core/run/context";
+import { overrideClusterImage } from "../jobs/cloning";
 import { ensureFullStop } from "../jobs/progress";
 import type { BackupRecordStore } from "./kind";
 import {
@@ -240,7 +242,7 @@ async function verifySnapshot(
   const job = buildMysqldJob(
     { ...input, config },
     {
-      cluster,
+      cluster: withImageOfInstance(context, instance),
       settings,
       resources: BACKUP_JOB_RESOURCES,
       ...buildBackupPodOptions(cluster),
@@ -344,6 +346,15 @@ function buildJobInput(
   };
 }
 
+/** MySQL clones only between servers of one series, and during an upgrade the instances differ. */
+function withImageOfInstance(
+  { cluster, observed }: Pick<ReconcileContext, "cluster" | "observed">,
+  name: string,
+): DefaultedCluster {
+  const outdated = observed.instances?.find((one) => one.name === name && isImageUpgradePending(one));
+  return overrideClusterImage(cluster, outdated?.pod?.image);
+}
+
 function buildCopyJob(
   { cluster, settings, name, observed }: ReconcileContext,
   input: BackupJobInput,
@@ -351,7 +362,7 @@ function buildCopyJob(
 ) {
   const instance = observed.instances?.find((one) => one.name === source.name);
   return buildMysqldJob(input, {
-    cluster,
+    cluster: withImageOfInstance({ cluster, observed }, source.name),
     settings,
     resources: BACKUP_JOB_RESOURCES,
     ...buildBackupPodOptions(cluster),

@@ -69,7 +69,7 @@ function chooseDonor(
   return { source: { instance, host, port, serves: replica ? "replica" : "primary" }, primary };
 }
 
-/** Returns the cluster with the image that the clone Job must run. */
+/** Returns the cluster with the image that one of its Jobs must run. */
 export const overrideClusterImage = (
   cluster: DefaultedCluster,
   image: string | undefined,

@@ -83,6 +83,7 @@ export interface BackupCommandInput {
     | "init"
     | "move-in"
     | "clone"
+    | "upgrade-check"
     | "delete"
     | "list"
     | "archive"

@@ -41,8 +41,9 @@ export function holdUncheckedUpgrade(
     config: withoutNewOptions(spec.config),
     fileOptions: withoutNewOptions(spec.fileOptions),
   };
+  const { engineRepository = settings.images.engine } = settings;
   return {
     cluster: { ...cluster, spec: held, heldSpec: spec },
-    settings: { ...settings, images: { ...settings.images, engine: image } },
+    settings: { ...settings, engineRepository, images: { ...settings.images, engine: image } },
   };
 }

@@ -202,8 +202,8 @@ export interface ObservedClusterState {
 }
 
 export type UpgradeCheckState =
-  /** What would stop working, each with its remedy. Empty if the check has passed. */
-  | { readonly problems: readonly string[] }
+  /** Complete sentences, with remedies. The check has passed if there are no problems. */
+  | { readonly problems: readonly string[]; readonly warnings?: readonly string[] }
   | { readonly waitsFor: string; readonly needsCurrentAgents?: true };
 
 export interface ObservedSourceCluster {

@@ -36,6 +36,8 @@ export interface FinishedBackup {
   readonly clusterId?: string;
   /** Name of its store; absent if it named none and never started. */
   readonly store?: string;
+  /** The MySQL version of a physical backup. */
+  readonly version?: string;
   /** The error message of a failed backup. */
   readonly failure?: string;
 }
@@ -46,6 +48,8 @@ export interface BackupHistorySummary {
   readonly failed?: FinishedBackup;
   /** The last successful backup of a previous cluster ID, if the current data has none. */
   readonly former?: FinishedBackup;
+  /** The last backup of a newer series than the primary's. */
+  readonly tooNew?: FinishedBackup;
   /** A successful backup is expected after this time (epoch ms). Absent until a schedule has had two runs. */
   readonly expectedSinceMs?: number;
 }

@@ -1,10 +1,5 @@
-/** Determines the image of a cluster that does not set `spec.image`. Pure. */
-import {
-  validateCatalogImage,
-  findCatalogImage,
-  getCurrentAdoptedImage,
-  type ImageCatalog,
-} from "../../../api/mysql/catalog";
+/** Determines the image of a cluster that sets neither `spec.image` nor a catalog. Pure. */
+import { getCurrentAdoptedImage } from "../../../api/mysql/catalog";
 import {
   parseMysqlVersion,
   extractPatchVersion,
@@ -12,34 +7,7 @@ import {
   getShippedPatchVersion,
 } from "../../../api/mysql/versions";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { listCatalogNamespaces } from "./findCatalog";
-
-export type DesiredImage =
-  | { readonly image: string }
-  /** The problem and its remedy, as complete sentences. */
-  | { readonly fault: string };
-
-/** `catalog` is the ConfigMap's data, or undefined if the ConfigMap does not exist. */
-export function resolveCatalogImage(
-  cluster: DefaultedCluster,
-  catalog: ImageCatalog | undefined,
-): DesiredImage {
-  const { imageCatalog = "", version } = cluster.spec;
-  const prefix = `spec.imageCatalog: ${imageCatalog}`;
-  if (!catalog)
-    return {
-      fault: `${prefix} does not exist. Create a ConfigMap with that name in namespace ${listCatalogNamespaces(cluster).join(" or ")}.`,
-    };
-  const image = findCatalogImage(catalog, version)?.trim();
-  if (image === undefined || image === "")
-    return {
-      fault: `${prefix} has no image for MySQL ${version}. Add the key "${getMysqlSeriesName(version)}".`,
-    };
-  const fault = validateCatalogImage(image);
-  return fault === undefined
-    ? { image }
-    : { fault: `${prefix}: ${image} ${fault}. Specify an image with a fixed tag or a digest.` };
-}
+import type { DesiredImage } from "../../core/run/imageCatalog";
 
 /**
  * Implements `maintenance.upgrade: patch`: selects this release's patch version if an older patch is running.

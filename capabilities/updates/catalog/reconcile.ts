@@ -13,9 +13,9 @@ import { formatRfc3339 } from "../../../lib/kube/time";
 import { describeMaintenanceWindowWait } from "../../core/cluster/maintenanceWindow";
 import type { ReconcileContext } from "../../core/run/context";
 import type { ObservedClusterState } from "../../core/run/observed";
-import { findImageCatalog } from "./findCatalog";
+import { findImageCatalog, resolveCatalogImage, type DesiredImage } from "../../core/run/imageCatalog";
 import { findImageUpdateBlocker, type ImageUpdatePeer } from "./updateOrder";
-import { resolveCatalogImage, resolvePatchUpgradeImage, type DesiredImage } from "./desiredImage";
+import { resolvePatchUpgradeImage } from "./desiredImage";
 
 /**
  * A newly recorded image takes effect in the next reconciliation. The current one still sees the previous

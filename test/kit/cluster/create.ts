@@ -15,6 +15,8 @@ const EXAMPLE_NAME = "shop";
 
 /** With `TOPOLOGY=group`, test clusters use Group Replication unless their spec sets a topology. */
 const topology = process.env["TOPOLOGY"] || undefined;
+/** With `MYSQL=8.4`, test clusters run that series unless their spec sets a version. */
+const version = process.env["MYSQL"] || undefined;
 
 /**
  * Applies the example cluster and merges `extraSpec` into it. An existing cluster is updated to the agents of
@@ -22,7 +24,7 @@ const topology = process.env["TOPOLOGY"] || undefined;
  */
 export async function applyExampleCluster(namespace: string, extraSpec: object = {}): Promise<void> {
   await ensureNamespace(namespace);
-  if (topology === undefined)
+  if (topology === undefined && version === undefined)
     await kubectl(["-n", namespace, "apply", "-f", join(CHECKOUT_ROOT, EXAMPLE_CLUSTER_PATH)]);
   else await applyCluster({ namespace, name: EXAMPLE_NAME }, {});
   const update = { spec: { update: { agent: "now" }, ...extraSpec } };
@@ -41,7 +43,7 @@ export async function applyCluster({ namespace, name }: ClusterRef, spec: object
       apiVersion: API_VERSION,
       kind: MYSQLCLUSTER_KIND,
       metadata: { name, namespace },
-      spec: { topology, ...spec },
+      spec: { topology, version, ...spec },
     },
   ]);
 }

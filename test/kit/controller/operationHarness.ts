@@ -1,6 +1,7 @@
 /** Runs MySQLOperations against a simulated cluster, with a controller that can be restarted. */
 import type { MySQLOperation, MySQLOperationSpec } from "../../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../../api/kinds/names";
+import type { SchemaCheckResult } from "../../../api/wire/upgradeCheck";
 import { KubeObjectApplier } from "../../../lib/kube/apply";
 import { SAMPLE_VOTER_NAMES, createFakeControllerDependencies } from "./clusterHarness";
 import { JobTestHarness } from "./jobHarness";
@@ -81,6 +82,14 @@ export class OperationTestHarness extends JobTestHarness {
   cancel(name: string): void {
     const operation = this.getOperation(name)!;
     this.kube.put({ ...operation, spec: { ...operation.spec, cancel: true } } as MySQLOperation);
+  }
+
+  /** Lets the upgrade check's new Jobs finish, by default without findings. */
+  finishSchemaChecks(findings: Partial<SchemaCheckResult> = {}): void {
+    const pending = this.jobs().filter(({ metadata }) => !this.findJobPod(metadata.name));
+    this.startJobs();
+    for (const { metadata } of pending)
+      this.finishJob(metadata.name, { problems: [], warnings: [], omitted: 0, ...findings });
   }
 
   /** Returns the clusters that have unfinished operations. */

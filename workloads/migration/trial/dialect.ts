@@ -26,7 +26,7 @@ export function ignoreDeniedTable(error: unknown): readonly never[] {
 }
 
 /** Returns the error number, if any. The statement is never executed. */
-async function tryPreparing(query: DialectQuery, statement: string): Promise<number | undefined> {
+export async function tryPreparing(query: DialectQuery, statement: string): Promise<number | undefined> {
   try {
     await query(`PREPARE probe FROM ${escape(statement)}`);
     return undefined;

@@ -4,13 +4,19 @@
  */
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { CONTROLLER_PODS } from "../../../api/kinds/names";
-import { readAdoptedImage, type ImageCatalog } from "../../../api/mysql/catalog";
+import {
+  findCatalogImage,
+  readAdoptedImage,
+  validateCatalogImage,
+  type ImageCatalog,
+} from "../../../api/mysql/catalog";
+import { getMysqlSeriesName } from "../../../api/mysql/versions";
 import type { KubeObject } from "../../../lib/kube/objects";
-import type { DefaultedCluster } from "../../core/cluster/cluster";
-import type { ReconcileContext } from "../../core/run/context";
+import type { DefaultedCluster } from "../cluster/cluster";
+import type { ReconcileContext } from "./context";
 
 /** The namespaces to search, in order. Pure. */
-export function listCatalogNamespaces(cluster: DefaultedCluster): readonly string[] {
+function listCatalogNamespaces(cluster: DefaultedCluster): readonly string[] {
   const { namespace, annotations } = cluster.metadata;
   const { imageCatalog: name, imageCatalogScope: scope } = cluster.spec;
   if (scope === "namespace") return [namespace];
@@ -38,4 +44,31 @@ export async function findImageCatalog({
     if (found) return { location: `${namespace}/${name}`, images: found.data ?? {} };
   }
   return {};
+}
+
+export type DesiredImage =
+  | { readonly image: string }
+  /** The problem and its remedy, as complete sentences. */
+  | { readonly fault: string };
+
+/** `catalog` is the ConfigMap's data, or undefined if the ConfigMap does not exist. */
+export function resolveCatalogImage(
+  cluster: DefaultedCluster,
+  catalog: ImageCatalog | undefined,
+): DesiredImage {
+  const { imageCatalog = "", version } = cluster.spec;
+  const prefix = `spec.imageCatalog: ${imageCatalog}`;
+  if (!catalog)
+    return {
+      fault: `${prefix} does not exist. Create a ConfigMap with that name in namespace ${listCatalogNamespaces(cluster).join(" or ")}.`,
+    };
+  const image = findCatalogImage(catalog, version)?.trim();
+  if (image === undefined || image === "")
+    return {
+      fault: `${prefix} has no image for MySQL ${version}. Add the key "${getMysqlSeriesName(version)}".`,
+    };
+  const fault = validateCatalogImage(image);
+  return fault === undefined
+    ? { image }
+    : { fault: `${prefix}: ${image} ${fault}. Specify an image with a fixed tag or a digest.` };
 }
