@@ -37,6 +37,8 @@ export interface Drill {
   readonly isClusterReusable?: boolean;
   /** The volumes are file systems of their own. Otherwise their free space is the host's, and is not scraped. */
   readonly hasOwnFileSystems?: boolean;
+  /** The drill runs two clusters. With three instances each, it needs the whole machine and runs alone. */
+  readonly hasSecondSite?: boolean;
   /** The drill disrupts the operator. It runs alone, and the operator's alerts count too. */
   readonly disruptsOperator?: boolean;
 }

@@ -21,7 +21,9 @@ async function runUnlessSkipped(run: DrillRun, { skip }: TestContext): Promise<v
   await runner.run(run);
 }
 
-for (const run of runs.filter(({ drill }) => !drill.disruptsOperator))
+const runsAlone = ({ drill, instances }: DrillRun) =>
+  drill.disruptsOperator ?? (drill.hasSecondSite && instances > 1);
+
+for (const run of runs.filter((one) => !runsAlone(one)))
   test.concurrent(run.id, (context) => runUnlessSkipped(run, context));
-for (const run of runs.filter(({ drill }) => drill.disruptsOperator))
-  test(run.id, (context) => runUnlessSkipped(run, context));
+for (const run of runs.filter(runsAlone)) test(run.id, (context) => runUnlessSkipped(run, context));

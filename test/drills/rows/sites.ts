@@ -69,6 +69,7 @@ export const SITE_DRILLS: readonly Drill[] = [
   {
     name: "lost-site",
     instances: [1, 3],
+    hasSecondSite: true,
     stages: [
       CREATE_REPLICA_CLUSTER,
       { act: loseSiteWithUnreplicatedCommit, alerts: ["PorpoiseNobodyWrites", STALLED] },
@@ -80,6 +81,7 @@ export const SITE_DRILLS: readonly Drill[] = [
   {
     name: "stalled-replica-cluster",
     instances: [1, 3],
+    hasSecondSite: true,
     stages: [CREATE_REPLICA_CLUSTER, { act: cutLink, alerts: [STALLED] }],
     async recover(drill) {
       const zeroLag = `max(porpoise_site_lag_seconds{namespace="${drill.namespace}"}) == 0`;
