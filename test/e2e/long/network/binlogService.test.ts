@@ -71,7 +71,7 @@ test("enabling the Service restarts no mysqld, and its port enforces the TLS rul
   const { directory } = host;
   writeFileSync(join(directory, "cdc.yaml"), readCdcSnippet("Enabling the binlog Service", "yaml"));
   const lines = [
-    "kubectl apply --server-side --field-manager=manual -f cdc.yaml",
+    "kubectl apply -f cdc.yaml",
     readCdcSnippet("Enabling the binlog Service", "sh"),
     'printf %s "$MYSQL_PWD" > password',
   ];
