@@ -43,6 +43,9 @@ interface GoProgram {
   /** The text of go.mod, for a program that has no folder. */
   readonly goMod?: string;
   readonly ldflags?: readonly string[];
+  /** Build tags, separated by commas. */
+  readonly tags?: string;
+  readonly isUnoptimised?: boolean;
   /** The folder in `go/`. Defaults to the name. */
   readonly folder?: string;
   /** The module file in that folder. Defaults to go.mod. */
@@ -140,6 +143,9 @@ const TOOLS: readonly GoProgram[] = [
     name: "fake-gcs-server",
     title: "a Google Cloud Storage server",
     source: "github.com/fsouza/fake-gcs-server",
+    // CI builds it on every run. The tags omit a quarter of the source, which only gRPC clients need.
+    tags: "disable_grpc_modules,grpcnotrace",
+    isUnoptimised: true,
   },
   {
     name: "cert-manager",
@@ -159,7 +165,9 @@ const getSourceDir = ({ name, folder = name }: GoProgram): string => join(__dirn
 
 /** Hashes all inputs of a program's build. */
 function computeCacheKey(program: GoProgram): string {
-  const hash = createHash("sha256").update(JSON.stringify(program, ["name", "source", "ldflags", "names"]));
+  const hash = createHash("sha256").update(
+    JSON.stringify(program, ["name", "source", "ldflags", "names", "tags", "isUnoptimised"]),
+  );
   if (program.goMod !== undefined) hash.update(program.goMod);
   else
     for (const file of readdirSync(getSourceDir(program)).sort())
@@ -261,9 +269,24 @@ async function compile(program: GoProgram, work: string): Promise<void> {
   const staging = `${target}.tmp`;
   rmSync(staging, { recursive: true, force: true });
   mkdirSync(staging, { recursive: true });
-  const { name, title, source, goMod, goModFile, ldflags = [], names = [], kept } = program;
+  const {
+    name,
+    title,
+    source,
+    goMod,
+    goModFile,
+    ldflags = [],
+    names = [],
+    kept,
+    tags,
+    isUnoptimised,
+  } = program;
   const packages = source.split(" ");
-  const modFlags = [goMod && "-mod=mod", goModFile && `-modfile=${goModFile}`].filter(Boolean);
+  const modFlags = [
+    goMod && "-mod=mod",
+    goModFile && `-modfile=${goModFile}`,
+    tags && `-tags=${tags}`,
+  ].filter(Boolean);
   const env = {
     GOPATH: join(work, "path"),
     GOMODCACHE: join(work, "path", "pkg", "mod"),
@@ -274,7 +297,7 @@ async function compile(program: GoProgram, work: string): Promise<void> {
   const dir = goMod === undefined ? getSourceDir(program) : join(work, "module");
   if (goMod !== undefined) writeFileWithParents(join(dir, "go.mod"), goMod);
   const output = packages.length > 1 ? staging : join(staging, name);
-  await runGoBuild({ name: title, dir, packages, output, ldflags, env });
+  await runGoBuild({ name: title, dir, packages, output, ldflags, isUnoptimised, env });
   for (const link of names) symlinkSync(name, join(staging, link));
   if (kept) {
     const options = { cwd: dir, env };

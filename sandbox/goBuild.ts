@@ -15,6 +15,8 @@ export interface GoBuildOptions {
   /** A file, or a directory if there are several programs. */
   readonly output: string;
   readonly ldflags: readonly string[];
+  /** Turns optimisation off, which shortens the build. */
+  readonly isUnoptimised?: boolean;
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -38,7 +40,7 @@ export async function runGoBuild(build: GoBuildOptions): Promise<void> {
     "-v",
     ...buildParallelismFlags(),
     "-trimpath",
-    "-gcflags=all=-dwarf=false",
+    `-gcflags=all=-dwarf=false${build.isUnoptimised ? " -N -l" : ""}`,
     "-ldflags",
     ldflags,
     "-o",

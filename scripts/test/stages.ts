@@ -107,6 +107,8 @@ export const buildSpellCheckCommand = (...page: readonly string[]): CommandWithA
 
 const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
 
+const SANDBOX_BUILD = defineScriptStep("sandbox build", 45, "sandbox/main.ts", "build");
+
 /** The steps of each stage. Steps in one stage run concurrently and print their output when they finish. */
 const STAGES = {
   check: [
@@ -128,7 +130,9 @@ const STAGES = {
     defineScriptStep("build", 10, "scripts/build.ts"),
   ],
   unit: [defineVitestStep("unit", 20)],
-  sandbox: [defineScriptStep("sandbox build", 45, "sandbox/main.ts", "build")],
+  sandbox: [SANDBOX_BUILD],
+  // Both steps spend much of their time waiting for downloads.
+  programs: [SANDBOX_BUILD, defineScriptStep("store emulators", 45, "test/kit/stores/install.main.ts")],
   process: [defineVitestStep("process", 20)],
   faults: [
     defineScriptStep("fault injection", 20, "test/faults/main.ts", "ci"),
@@ -158,7 +162,7 @@ const STAGES = {
 
 /** The stages of each command, fastest first. CI runs `test`. */
 const COMMANDS: Readonly<Record<string, readonly (keyof typeof STAGES)[]>> = {
-  test: ["check", "unit", "sandbox", "process", "faults", "e2e", "simulation"],
+  test: ["check", "unit", "programs", "process", "faults", "e2e", "simulation"],
   check: ["check"],
   unit: ["unit"],
   process: ["sandbox", "process", "process-long"],

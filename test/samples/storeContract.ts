@@ -7,7 +7,6 @@ import { ObjectNotFoundError, type BackupObjectStore } from "../../workloads/bac
 const MIB = 1024 * 1024;
 /** Larger than two upload parts, and not a multiple of the part size. */
 const LARGE_OBJECT_BYTES = 40 * MIB + 12_345;
-const MANY = 2_500;
 
 /** Yields deterministic, distinct 64 KiB chunks, then throws `fail` if it is given. */
 export async function* generateTestBytes(size: number, fail?: Error): AsyncGenerator<Buffer> {
@@ -37,8 +36,8 @@ export async function listStoredKeys(store: BackupObjectStore, prefix: string): 
 
 export const createTextStream = (value: string): Readable => Readable.from([Buffer.from(value)]);
 
-/** `open` must return the same store each time. */
-export function defineStoreContractTests(open: () => Promise<BackupObjectStore>): void {
+/** `open` must return the same store each time. `objectCount` must exceed a listing page of 1,000. */
+export function defineStoreContractTests(open: () => Promise<BackupObjectStore>, objectCount = 2_500): void {
   let store: BackupObjectStore;
   beforeAll(async () => {
     store = await open();
@@ -136,8 +135,8 @@ export function defineStoreContractTests(open: () => Promise<BackupObjectStore>)
     await expect(store.put(key, createTextStream("x"))).rejects.toThrow("is not a valid object key");
   });
 
-  test(`lists ${MANY} objects with their sizes, and deletes them`, async () => {
-    const names = Array.from({ length: MANY }, (_, index) => `many/${String(index).padStart(4, "0")}`);
+  test(`lists ${objectCount} objects with their sizes, and deletes them`, async () => {
+    const names = Array.from({ length: objectCount }, (_, index) => `many/${String(index).padStart(4, "0")}`);
     const left = names.entries();
     const worker = async (): Promise<void> => {
       for (const [index, name] of left) await store.put(name, Readable.from([randomBytes(index % 7)]));

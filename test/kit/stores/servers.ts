@@ -9,6 +9,7 @@ import { BlobServiceClient, StorageSharedKeyCredential } from "@azure/storage-bl
 import type { BackupStoreConfig } from "../../../api/wire/backups";
 import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 import { buildGoTestTool } from "../../../sandbox/binaries";
+import { installCondaPackages } from "../../../sandbox/conda";
 import { getBuildCacheDir } from "../../../scripts/lib/directories";
 import { withFileLock } from "../../../sandbox/lock";
 import { runHostCommand } from "../../../scripts/lib/run";
@@ -83,6 +84,51 @@ export async function startS3Server(
     pathStyle: true,
     credentials,
   }));
+}
+
+const MINIO_VERSION = "2025.01.20.14.49.07";
+export const MINIO_KMS_KEY = "backup-key";
+
+/** Starts MinIO, which has storage classes and SSE-KMS, unlike versitygw. It needs micromamba. */
+export async function startMinioServer(directory: string): Promise<ObjectStoreServer> {
+  const home = join(getBuildCacheDir(), `minio-${MINIO_VERSION}`);
+  await withFileLock(`${home}.lock`, async () => {
+    if (!existsSync(home)) await installCondaPackages(home, [`minio-server=${MINIO_VERSION}`]);
+  });
+  const [port = 0] = await findFreePorts(1);
+  const { id, key } = TEST_STORE_CREDENTIALS;
+  mkdirSync(join(directory, "data", TEST_BUCKET_NAME), { recursive: true });
+  const credentials = writeMountedSecret(directory, { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: key });
+  const child = startBackgroundProcess({
+    name: "minio",
+    directory,
+    command: [join(home, "bin/minio"), "server", "--quiet", "--address", `127.0.0.1:${port}`, "data"],
+    env: {
+      ...DISABLE_CLOUD_METADATA_ENV,
+      HOME: directory,
+      MINIO_ROOT_USER: id,
+      MINIO_ROOT_PASSWORD: key,
+      MINIO_KMS_SECRET_KEY: `${MINIO_KMS_KEY}:${Buffer.alloc(32, key).toString("base64")}`,
+      MINIO_UPDATE: "off",
+      MINIO_CALLHOME_ENABLE: "off",
+      MINIO_BROWSER: "off",
+    },
+  });
+  const isReady = async (): Promise<boolean> =>
+    (await fetch(`http://127.0.0.1:${port}/minio/health/cluster`)).ok;
+  await waitForProcessReady(child, STARTUP_TIMEOUT_MS, isReady);
+  return {
+    port,
+    child,
+    config: (at = port) => ({
+      kind: "s3",
+      bucket: TEST_BUCKET_NAME,
+      prefix: "team/shop",
+      endpoint: `http://127.0.0.1:${at}`,
+      pathStyle: true,
+      credentials,
+    }),
+  };
 }
 
 export async function startGcsServer(directory: string): Promise<ObjectStoreServer> {
@@ -175,7 +221,7 @@ async function waitForServer(
   return { port, child, config: (at = port) => configAt(at) };
 }
 
-const acceptsConnections = (port: number): Promise<boolean> =>
+export const acceptsConnections = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
     socket.once("connect", () => resolve(true)).once("error", () => resolve(false));
@@ -185,7 +231,7 @@ const acceptsConnections = (port: number): Promise<boolean> =>
 const AZURITE = "azurite@3.37.0";
 
 /** Installs Azure's emulator into the cache, to keep its 200 packages out of this project's dependencies. */
-async function installAzurite(): Promise<string> {
+export async function installAzurite(): Promise<string> {
   const home = join(getBuildCacheDir(), AZURITE);
   await withFileLock(join(getBuildCacheDir(), "azurite.lock"), async () => {
     if (existsSync(home)) return;
