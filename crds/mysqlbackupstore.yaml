@@ -51,6 +51,12 @@ spec:
               x-kubernetes-validations:
                 - rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) + (has(self.nfs) ? 1 : 0) == 1"
                   message: "requires exactly one of s3, gcs, azure, pvc, nfs; got none or several. Set exactly one."
+                - rule: >-
+                    !has(self.httpsProxy) || has(self.gcs) ||
+                    has(self.s3) && (!has(self.s3.endpoint) || self.s3.endpoint.startsWith('https:')) ||
+                    has(self.azure) && (!has(self.azure.endpoint) || self.azure.endpoint.startsWith('https:'))
+                  fieldPath: .httpsProxy
+                  message: "spec.httpsProxy: requires an s3, gcs or azure store with an HTTPS endpoint. Remove it, or use such a store."
                 - rule: "!has(self.pvc) || !has(self.allowedNamespaces) || self.allowedNamespaces.size() == 0"
                   fieldPath: .allowedNamespaces
                   message: >-
@@ -59,6 +65,18 @@ spec:
               properties:
                 secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: &objectName [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'" }], description: "Name of the Secret with the credentials. If unset, the workload identity of serviceAccountName is used." }
                 serviceAccountName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "ServiceAccount for the pods that access the store, for workload identity. It must exist in each cluster's namespace. Defaults to a ServiceAccount without permissions." }
+                httpsProxy:
+                  type: object
+                  required: [url]
+                  description: Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service.
+                  x-kubernetes-validations:
+                    # This rule is on the object, so that the error does not repeat a URL that contains a password.
+                    - rule: "self.url.matches('^https?://[^ /@?#]+/?$')"
+                      message: "spec.httpsProxy.url: must be an HTTP or HTTPS URL without a login or path. Use a value such as http://proxy.example.com:3128, and secretName for the login."
+                  properties:
+                    url: { type: string, maxLength: 300, description: "URL of the proxy, such as http://proxy.example.com:3128." }
+                    secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret with the username and password for the proxy's Basic authentication." }
+                    caSecretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret whose ca.crt is also trusted, for a proxy that inspects TLS or has an https URL." }
                 s3:
                   type: object
                   required: [bucket]
@@ -70,6 +88,15 @@ spec:
                     endpoint: { type: string, maxLength: 512, x-kubernetes-validations: [{ rule: "self.matches('^https?://[^ ]+$')", messageExpression: "'spec.s3.endpoint: must be a URL; got ' + self + '. Use a value such as https://s3.example.com.'" }], description: "Endpoint URL of an S3-compatible service. Defaults to Amazon S3." }
                     pathStyle: { type: boolean, default: false, description: "If true, requests use path-style addressing, which most S3-compatible services require." }
                     caSecretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret whose ca.crt verifies the endpoint's certificate." }
+                    storageClass:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      description: Storage class of new objects, such as STANDARD_IA. Defaults to the service's default class.
+                      x-kubernetes-validations:
+                        - rule: "self != 'GLACIER' && self != 'DEEP_ARCHIVE'"
+                          messageExpression: "'spec.s3.storageClass: must allow immediate reads; got ' + self + '. Use a class such as STANDARD_IA or GLACIER_IR.'"
+                    kmsKeyId: { type: string, minLength: 1, maxLength: 2048, description: "ID, ARN or alias of the KMS key that encrypts new objects (SSE-KMS). Defaults to the bucket's encryption." }
                 gcs:
                   type: object
                   required: [bucket]
@@ -77,6 +104,7 @@ spec:
                   properties:
                     bucket: { type: string, minLength: 3, maxLength: 222, description: Name of the bucket. }
                     prefix: { type: string, maxLength: 512, description: "Prefix for all object names." }
+                    kmsKeyName: { type: string, minLength: 1, maxLength: 512, description: "Full resource name of the Cloud KMS key that encrypts new objects. Defaults to the bucket's encryption." }
                 azure:
                   type: object
                   required: [container]
@@ -85,6 +113,7 @@ spec:
                     container: { type: string, minLength: 3, maxLength: 63, description: Name of the container. }
                     prefix: { type: string, maxLength: 512, description: "Prefix for all object names." }
                     endpoint: { type: string, maxLength: 512, x-kubernetes-validations: [{ rule: "self.matches('^https?://[^ ]+$')", messageExpression: "'spec.azure.endpoint: must be a URL; got ' + self + '. Use a value such as https://shop.blob.core.windows.net.'" }], description: "URL of the storage account, such as https://shop.blob.core.windows.net." }
+                    encryptionScope: { type: string, minLength: 3, maxLength: 63, description: "Encryption scope of new blobs, which selects their key. Defaults to the container's scope." }
                 pvc:
                   type: object
                   required: [claimName]

@@ -2115,6 +2115,12 @@ spec:
                           - rule: has(self.s3) || has(self.gcs) || has(self.azure) || has(self.pvc) || has(self.nfs) || has(self.ref)
                             messageExpression: >-
                               'spec.backup.stores[' + self.name + ']: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got none. Set exactly one.'
+                          - rule: >-
+                              !has(self.httpsProxy) || has(self.gcs) ||
+                              has(self.s3) && (!has(self.s3.endpoint) || self.s3.endpoint.startsWith('https:')) ||
+                              has(self.azure) && (!has(self.azure.endpoint) || self.azure.endpoint.startsWith('https:'))
+                            fieldPath: .httpsProxy
+                            message: "spec.backup.stores.httpsProxy: requires an s3, gcs or azure store with an HTTPS endpoint. Remove it, or use such a store."
                           - rule: "!has(self.ref) || !has(self.secretName)"
                             fieldPath: .secretName
                             messageExpression: >-
@@ -2172,6 +2178,18 @@ spec:
                                   x-kubernetes-validations: *objectName,
                                   description: "Namespace of the MySQLBackupStore, if different. Its allowedNamespaces must list this namespace.",
                                 }
+                          httpsProxy:
+                            type: object
+                            required: [url]
+                            description: Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service.
+                            x-kubernetes-validations:
+                              # This rule is on the object, so that the error does not repeat a URL that contains a password.
+                              - rule: "self.url.matches('^https?://[^ /@?#]+/?$')"
+                                message: "spec.backup.stores.httpsProxy.url: must be an HTTP or HTTPS URL without a login or path. Use a value such as http://proxy.example.com:3128, and secretName for the login."
+                            properties:
+                              url: { type: string, maxLength: 300, description: "URL of the proxy, such as http://proxy.example.com:3128." }
+                              secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret with the username and password for the proxy's Basic authentication." }
+                              caSecretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret whose ca.crt is also trusted, for a proxy that inspects TLS or has an https URL." }
                           s3:
                             type: object
                             required: [bucket]
@@ -2213,6 +2231,15 @@ spec:
                                   x-kubernetes-validations: *objectName,
                                   description: "Name of a Secret whose ca.crt verifies the endpoint's certificate.",
                                 }
+                              storageClass:
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                description: Storage class of new objects, such as STANDARD_IA. Defaults to the service's default class.
+                                x-kubernetes-validations:
+                                  - rule: "self != 'GLACIER' && self != 'DEEP_ARCHIVE'"
+                                    messageExpression: "'spec.backup.stores.s3.storageClass: must allow immediate reads; got ' + self + '. Use a class such as STANDARD_IA or GLACIER_IR.'"
+                              kmsKeyId: { type: string, minLength: 1, maxLength: 2048, description: "ID, ARN or alias of the KMS key that encrypts new objects (SSE-KMS). Defaults to the bucket's encryption." }
                           gcs:
                             type: object
                             required: [bucket]
@@ -2227,6 +2254,7 @@ spec:
                                 }
                               prefix:
                                 { type: string, maxLength: 512, description: "Prefix for all object names." }
+                              kmsKeyName: { type: string, minLength: 1, maxLength: 512, description: "Full resource name of the Cloud KMS key that encrypts new objects. Defaults to the bucket's encryption." }
                           azure:
                             type: object
                             required: [container]
@@ -2254,6 +2282,7 @@ spec:
                                     ],
                                   description: "URL of the storage account, such as https://shop.blob.core.windows.net.",
                                 }
+                              encryptionScope: { type: string, minLength: 3, maxLength: 63, description: "Encryption scope of new blobs, which selects their key. Defaults to the container's scope." }
                           pvc:
                             type: object
                             required: [claimName]
@@ -2557,7 +2586,7 @@ spec:
                       type: object
                       description: The slow query log.
                       properties:
-                        enabled: { type: boolean, default: true, description: "Set to false to disable automatic expansion." }
+                        enabled: { type: boolean, default: true, description: "Set to false to disable the slow query log." }
                         over:
                           {
                             type: string,

@@ -1,5 +1,15 @@
 // Generated from crds/mysqlbackupstore.yaml by `npm run generate`. Do not edit.
 
+/** Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service. */
+export interface MySQLBackupStoreSpecHttpsProxy {
+  /** URL of the proxy, such as http://proxy.example.com:3128. */
+  readonly url: string;
+  /** Name of a Secret with the username and password for the proxy's Basic authentication. */
+  readonly secretName?: string;
+  /** Name of a Secret whose ca.crt is also trusted, for a proxy that inspects TLS or has an https URL. */
+  readonly caSecretName?: string;
+}
+
 /** Amazon S3 or S3-compatible object storage. */
 export interface MySQLBackupStoreSpecS3 {
   /** Name of the bucket. */
@@ -14,6 +24,10 @@ export interface MySQLBackupStoreSpecS3 {
   readonly pathStyle?: boolean;
   /** Name of a Secret whose ca.crt verifies the endpoint's certificate. */
   readonly caSecretName?: string;
+  /** Storage class of new objects, such as STANDARD_IA. Defaults to the service's default class. */
+  readonly storageClass?: string;
+  /** ID, ARN or alias of the KMS key that encrypts new objects (SSE-KMS). Defaults to the bucket's encryption. */
+  readonly kmsKeyId?: string;
 }
 
 /** Google Cloud Storage. */
@@ -22,6 +36,8 @@ export interface MySQLBackupStoreSpecGcs {
   readonly bucket: string;
   /** Prefix for all object names. */
   readonly prefix?: string;
+  /** Full resource name of the Cloud KMS key that encrypts new objects. Defaults to the bucket's encryption. */
+  readonly kmsKeyName?: string;
 }
 
 /** Azure Blob Storage. */
@@ -32,6 +48,8 @@ export interface MySQLBackupStoreSpecAzure {
   readonly prefix?: string;
   /** URL of the storage account, such as https://shop.blob.core.windows.net. */
   readonly endpoint?: string;
+  /** Encryption scope of new blobs, which selects their key. Defaults to the container's scope. */
+  readonly encryptionScope?: string;
 }
 
 /** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
@@ -56,6 +74,8 @@ export interface MySQLBackupStoreSpec {
   readonly secretName?: string;
   /** ServiceAccount for the pods that access the store, for workload identity. It must exist in each cluster's namespace. Defaults to a ServiceAccount without permissions. */
   readonly serviceAccountName?: string;
+  /** Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service. */
+  readonly httpsProxy?: MySQLBackupStoreSpecHttpsProxy;
   /** Amazon S3 or S3-compatible object storage. */
   readonly s3?: MySQLBackupStoreSpecS3;
   /** Google Cloud Storage. */

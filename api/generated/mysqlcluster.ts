@@ -1361,6 +1361,16 @@ export interface MySQLClusterSpecBackupStoresItemRef {
   readonly namespace?: string;
 }
 
+/** Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service. */
+export interface MySQLClusterSpecBackupStoresItemHttpsProxy {
+  /** URL of the proxy, such as http://proxy.example.com:3128. */
+  readonly url: string;
+  /** Name of a Secret with the username and password for the proxy's Basic authentication. */
+  readonly secretName?: string;
+  /** Name of a Secret whose ca.crt is also trusted, for a proxy that inspects TLS or has an https URL. */
+  readonly caSecretName?: string;
+}
+
 /** Amazon S3 or S3-compatible object storage. */
 export interface MySQLClusterSpecBackupStoresItemS3 {
   /** Name of the bucket. */
@@ -1375,6 +1385,10 @@ export interface MySQLClusterSpecBackupStoresItemS3 {
   readonly pathStyle?: boolean;
   /** Name of a Secret whose ca.crt verifies the endpoint's certificate. */
   readonly caSecretName?: string;
+  /** Storage class of new objects, such as STANDARD_IA. Defaults to the service's default class. */
+  readonly storageClass?: string;
+  /** ID, ARN or alias of the KMS key that encrypts new objects (SSE-KMS). Defaults to the bucket's encryption. */
+  readonly kmsKeyId?: string;
 }
 
 /** Google Cloud Storage. */
@@ -1383,6 +1397,8 @@ export interface MySQLClusterSpecBackupStoresItemGcs {
   readonly bucket: string;
   /** Prefix for all object names. */
   readonly prefix?: string;
+  /** Full resource name of the Cloud KMS key that encrypts new objects. Defaults to the bucket's encryption. */
+  readonly kmsKeyName?: string;
 }
 
 /** Azure Blob Storage. */
@@ -1393,6 +1409,8 @@ export interface MySQLClusterSpecBackupStoresItemAzure {
   readonly prefix?: string;
   /** URL of the storage account, such as https://shop.blob.core.windows.net. */
   readonly endpoint?: string;
+  /** Encryption scope of new blobs, which selects their key. Defaults to the container's scope. */
+  readonly encryptionScope?: string;
 }
 
 /** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
@@ -1420,6 +1438,8 @@ export interface MySQLClusterSpecBackupStoresItem {
   readonly serviceAccountName?: string;
   /** Reference to a shared MySQLBackupStore. */
   readonly ref?: MySQLClusterSpecBackupStoresItemRef;
+  /** Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service. */
+  readonly httpsProxy?: MySQLClusterSpecBackupStoresItemHttpsProxy;
   /** Amazon S3 or S3-compatible object storage. */
   readonly s3?: MySQLClusterSpecBackupStoresItemS3;
   /** Google Cloud Storage. */
@@ -1712,7 +1732,7 @@ export interface MySQLClusterSpecMonitoring {
 
 /** The slow query log. */
 export interface MySQLClusterSpecLogsSlow {
-  /** Set to false to disable automatic expansion. Default: true. */
+  /** Set to false to disable the slow query log. Default: true. */
   readonly enabled?: boolean;
   /** Execution time above which a statement is logged. Default: "1s". */
   readonly over?: string;

@@ -22,3 +22,19 @@ export function formatStoreUrl({ s3, gcs, azure, pvc, nfs }: StoreLocationSpec, 
   if (pvc) return `pvc://${joinStorePath(pvc.claimName, pvc.path, path)}`;
   return `nfs://${joinStorePath(nfs?.server, nfs?.path, path)}`;
 }
+
+/**
+ * A backup records its store, but the way there can change. Returns `recorded` with the proxy, or lack of one,
+ * that `stores` now specify for the same location.
+ */
+export function withCurrentProxy(
+  recorded: ClusterStoreEntry,
+  stores: readonly ClusterStoreEntry[] = [],
+): ClusterStoreEntry {
+  const identify = (store: ClusterStoreEntry): string =>
+    `${formatStoreUrl(store)} ${(store.s3 ?? store.azure)?.endpoint}`;
+  const current = stores.find((store) => identify(store) === identify(recorded));
+  if (current === undefined) return recorded;
+  const { httpsProxy: _outdated, ...location } = recorded;
+  return { ...location, ...(current.httpsProxy && { httpsProxy: current.httpsProxy }) };
+}

@@ -11,7 +11,21 @@ import type { CommitStamp } from "./timeline";
  */
 export type BackupStoreConfig = S3StoreConfig | GcsStoreConfig | AzureStoreConfig | DirectoryStoreConfig;
 
-export interface S3StoreConfig {
+/** A forward proxy for HTTPS requests to an object store and to its token service. */
+export interface StoreProxyConfig {
+  readonly url: string;
+  /** The folder with the files `username` and `password`. */
+  readonly credentials?: string;
+  /** PEM file with the CA of the certificates that the proxy presents. */
+  readonly ca?: string;
+}
+
+export interface ObjectStoreAccess {
+  readonly credentials?: string;
+  readonly httpsProxy?: StoreProxyConfig;
+}
+
+export interface S3StoreConfig extends ObjectStoreAccess {
   readonly kind: "s3";
   readonly bucket: string;
   /** The prefix of all object keys, or "" for none. */
@@ -22,18 +36,19 @@ export interface S3StoreConfig {
   readonly pathStyle?: boolean;
   /** PEM file with the CA of the endpoint. */
   readonly ca?: string;
-  readonly credentials?: string;
+  readonly storageClass?: string;
+  readonly kmsKeyId?: string;
 }
 
-export interface GcsStoreConfig {
+export interface GcsStoreConfig extends ObjectStoreAccess {
   readonly kind: "gcs";
   readonly bucket: string;
   readonly prefix: string;
   readonly endpoint?: string;
-  readonly credentials?: string;
+  readonly kmsKeyName?: string;
 }
 
-export interface AzureStoreConfig {
+export interface AzureStoreConfig extends ObjectStoreAccess {
   readonly kind: "azure";
   readonly container: string;
   readonly prefix: string;
@@ -41,7 +56,7 @@ export interface AzureStoreConfig {
    * For example https://shop.blob.core.windows.net. Defaults to the URL of the account in the credentials.
    */
   readonly endpoint?: string;
-  readonly credentials?: string;
+  readonly encryptionScope?: string;
 }
 
 /** A mounted volume, NFS included. */

@@ -28,6 +28,9 @@ export const AZURE_CREDENTIAL_KEYS = {
   connection: ["azurestorageconnectionstring", "azureconnectionstring", "connectionstring"],
 } as const;
 
+/** The keys of a `kubernetes.io/basic-auth` Secret. */
+export const PROXY_CREDENTIAL_KEYS: readonly string[] = ["username", "password"];
+
 export const normaliseCredentialKey = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, "");
 
 /**

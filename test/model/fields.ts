@@ -17,7 +17,7 @@ export const EXEMPTIONS: readonly (readonly [RegExp, reason: string])[] = [
   [/Cluster\.group$/, "It needs topology: group, to which an existing cluster cannot change."],
   [/Cluster\.replicaOf$|Restore\.followed$/, "It needs a second cluster."],
   [
-    /\.(s3|gcs|azure|nfs)$|Store\.allowedNamespaces$/,
+    /\.(s3|gcs|azure|nfs|httpsProxy)$|Store\.allowedNamespaces$/,
     "It needs a storage server. The model uses stores on volumes.",
   ],
   [

@@ -35,7 +35,15 @@ const LISTS: Example = {
         { name: "reports" },
         { name: "late", delay: "1h", service: { annotations: { a: "b" } } },
       ],
-      backup: { stores: [{ name: "main", s3: { bucket: "shop-mysql" } }] },
+      backup: {
+        stores: [
+          {
+            name: "main",
+            s3: { bucket: "shop-mysql", storageClass: "GLACIER_IR" },
+            httpsProxy: { url: "http://proxy:3128" },
+          },
+        ],
+      },
       pod: { tolerations: [{ key: "dedicated" }], env: [{ name: "TZ", value: "UTC" }] },
     }),
     buildResource("MySQLUser", {
@@ -43,7 +51,11 @@ const LISTS: Example = {
       name: "api",
       grants: [{ scope: "shop.*", preset: "readOnly" }],
     }),
-    buildResource("MySQLBackupStore", { s3: { bucket: "all-mysql" }, allowedNamespaces: ["retail"] }),
+    buildResource("MySQLBackupStore", {
+      s3: { bucket: "all-mysql" },
+      httpsProxy: { url: "https://[fd00::1]/" },
+      allowedNamespaces: ["retail"],
+    }),
   ],
 };
 

@@ -44,6 +44,8 @@ export const RESERVED_IN_JOB_PODS: ReservedPodNames = {
   volumes: [
     ...["bin", "run", "tmp", "packages", "keyring", "keyring-secret", "agent-tls"],
     ...["account", "job", "key", "login", "scratch", "store", "store-credentials", "store-ca"],
+    "store-proxy",
+    "store-proxy-ca",
   ],
   folders: [...OPERATOR_DIRECTORIES, ...MYSQL_DIRECTORIES, "/scratch", "/store"],
 };

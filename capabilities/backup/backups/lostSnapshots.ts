@@ -17,10 +17,11 @@ import { buildStoreOnlyJob } from "../jobs/jobs";
 import { ensureJob } from "../jobs/launch";
 import { resolveBackupStore } from "../jobs/stores";
 import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
+import { withCurrentProxy } from "../../../api/kinds/storeLocation";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 import type { BackupHistoryCache } from "./historyCache";
 import { buildFailedBackupStatus } from "./status";
-import { buildBackupDeletionJobInput } from "./removal";
+import { buildBackupDeletionJobInput, readClusterStores } from "./removal";
 
 type Backup = MySQLBackup & KubeObject;
 
@@ -108,7 +109,8 @@ export class LostSnapshotDetector {
     const { kube } = this.ports;
     const { apiVersion, kind, metadata, status } = backup;
     const namespace = getClusterNamespace(backup);
-    const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), namespace);
+    const store = withCurrentProxy(getRecordedBackupStore(backup), await readClusterStores(kube, backup));
+    const place = await resolveBackupStore(kube, store, namespace);
     if (status?.path === undefined || "waitsFor" in place || namespace !== metadata.namespace) return;
     const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
     const input = buildBackupDeletionJobInput(backup, place, status.path);

@@ -10,7 +10,7 @@ import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlback
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
-import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
+import { withCurrentProxy, type ClusterStoreEntry } from "../../../api/kinds/storeLocation";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { isNamespaceTerminatingError } from "../../../lib/kube/errors";
 import { recordKubeEvents } from "../../../lib/kube/events";
@@ -73,6 +73,18 @@ export function buildBackupDeletionJobInput(
     store,
     deadlineSeconds: CLEANUP_JOB_DEADLINE_SECONDS,
   };
+}
+
+/** Returns no stores if the backup's cluster is gone or does not trust the backup's namespace. */
+export async function readClusterStores(
+  kube: ObjectControllerDependencies["kube"],
+  backup: Backup,
+): Promise<readonly ClusterStoreEntry[]> {
+  const namespace = getClusterNamespace(backup);
+  const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace, name: backup.spec.cluster };
+  const found = await kube.get<MySQLCluster>(ref);
+  if (!found || !allowsNamespace(found, backup.metadata.namespace)) return [];
+  return found.spec.backup?.stores ?? [];
 }
 
 class BackupRemoval {
@@ -216,20 +228,11 @@ class BackupRemoval {
     const store = getRecordedBackupStore(backup);
     const isHome = namespace === backup.metadata.namespace;
     const isOwn = backup.status?.path?.endsWith(`-${backup.metadata.uid?.slice(0, 8) ?? ""}`) === true;
-    const named = isHome ? store : isOwn ? await this.readStoreFromCluster(backup, store.name) : undefined;
+    if (!isHome && !isOwn) return undefined;
+    const stores = await readClusterStores(kube, backup);
+    const named = isHome ? withCurrentProxy(store, stores) : stores.find(({ name }) => name === store.name);
     const place = named && (await resolveBackupStore(kube, named, namespace));
     return place && !("waitsFor" in place) ? place : undefined;
-  }
-
-  private async readStoreFromCluster(
-    { spec, metadata }: Backup,
-    name: string,
-  ): Promise<ClusterStoreEntry | undefined> {
-    const { clusterNamespace: namespace, cluster } = spec;
-    const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace, name: cluster };
-    const found = await this.ports.kube.get<MySQLCluster>(ref);
-    if (!found || !allowsNamespace(found, metadata.namespace)) return undefined;
-    return found.spec.backup?.stores?.find((one) => one.name === name);
   }
 
   private emitEvent(backup: Backup, reason: "Succeeded" | "Failed", message: string): Promise<void> {

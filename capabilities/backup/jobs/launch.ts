@@ -4,7 +4,6 @@
  * missing.
  */
 import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
-import { isStoreCredential } from "../../../api/wire/storeKeys";
 import { isDefinitiveApiRejection, isNamespaceTerminatingError } from "../../../lib/kube/errors";
 import {
   toObjectRef,
@@ -15,7 +14,7 @@ import {
 } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { getJobServiceAccountName, type Job, type BackupJobInput } from "./jobs";
-import { buildStoreConfig, getStoreSecretNames } from "./stores";
+import { listStoreSecrets } from "./stores";
 import { findPodOwnedByJob } from "./jobState";
 import { getErrorMessage } from "../../../lib/errorMessage";
 
@@ -156,30 +155,19 @@ async function buildSecretCopies(
   kube: Pick<KubeClient, "get">,
   { name, namespace, store }: LaunchInput,
 ): Promise<Secret[]> {
-  const { home, place } = store;
+  const { home } = store;
   if (home === undefined) return [];
-  const { credentials, authority } = getStoreSecretNames(store, name);
-  const { kind } = buildStoreConfig(place);
-  const wanted = [
-    {
-      from: place.secretName,
-      to: credentials,
-      isRead: (key: string, text: string) => isStoreCredential(kind, key, text),
-    },
-    { from: place.s3?.caSecretName, to: authority, isRead: (key: string) => key === "ca.crt" },
-  ];
-  const copies = wanted.map(async ({ from, to, isRead }): Promise<Secret[]> => {
-    if (from === undefined || to === undefined) return [];
-    const ref = { apiVersion: "v1", kind: "Secret", namespace: home, name: from };
+  const copies = listStoreSecrets(store, name).map(async ({ original, mounted, isRead }): Promise<Secret> => {
+    const ref = { apiVersion: "v1", kind: "Secret", namespace: home, name: original };
     const data = selectCredentialKeys(
       await kube.get<Secret>(ref),
-      `the backup store's Secret ${home}/${from}`,
+      `the backup store's Secret ${home}/${original}`,
       isRead,
     );
-    const metadata = { name: to, namespace, labels: LABELS };
-    return [{ apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data }];
+    const metadata = { name: mounted, namespace, labels: LABELS };
+    return { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
   });
-  return (await Promise.all(copies)).flat();
+  return Promise.all(copies);
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Resolves the backup to restore, from a MySQLBackup or from a path in one of the cluster's stores. */
 import { coversAllDatabases, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
+import { withCurrentProxy, type ClusterStoreEntry } from "../../../api/kinds/storeLocation";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
@@ -105,6 +105,8 @@ async function resolveFromBackupObject(
 function locateBackupData(backup: MySQLBackup, cluster: DefaultedCluster) {
   const data = isRecreatedBackup(backup) ? readRecordAnnotation(backup)?.outcome?.data : undefined;
   const { path, snapshot } = data ?? backup.status ?? {};
-  const store = data ? findClusterBackupStore(cluster, data.store) : getRecordedBackupStore(backup);
+  const store = data
+    ? findClusterBackupStore(cluster, data.store)
+    : withCurrentProxy(getRecordedBackupStore(backup), cluster.spec.backup?.stores);
   return { store, path, snapshot };
 }

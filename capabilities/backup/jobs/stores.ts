@@ -1,7 +1,8 @@
 /** Resolves the backup stores named in a spec into a Job's configuration and volumes. */
 import type { V1PersistentVolumeClaim, V1Volume } from "@kubernetes/client-node";
 import { findAccessDenial } from "../../../api/kinds/access";
-import type { BackupStoreConfig } from "../../../api/wire/backups";
+import type { BackupStoreConfig, ObjectStoreAccess, StoreProxyConfig } from "../../../api/wire/backups";
+import { isStoreCredential, PROXY_CREDENTIAL_KEYS } from "../../../api/wire/storeKeys";
 import { MYSQLBACKUPSTORE_KIND, type MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
 import { API_VERSION } from "../../../api/kinds/names";
 import {
@@ -21,6 +22,8 @@ import type { KubeClient } from "../../../lib/kube/port";
 /** Mount paths of the store and its Secrets in a Job's pod. */
 const CREDENTIALS_PATH = "/etc/porpoise/store";
 const CA_PATH = "/etc/porpoise/store-ca";
+const PROXY_CREDENTIALS_PATH = "/etc/porpoise/store-proxy";
+const PROXY_CA_PATH = "/etc/porpoise/store-proxy-ca";
 const STORE_PATH = "/store";
 
 export interface ResolvedBackupStore {
@@ -86,60 +89,103 @@ export async function resolveStoreReference(
 }
 
 /** Builds the store configuration that backup.js reads. */
-export function buildStoreConfig({ secretName, s3, gcs, azure, pvc }: StoreLocationSpec): BackupStoreConfig {
-  const credentials = secretName === undefined ? {} : { credentials: CREDENTIALS_PATH };
-  if (s3) {
-    const { bucket, prefix = "", region, endpoint, pathStyle, caSecretName } = s3;
-    return {
-      kind: "s3",
-      bucket,
-      prefix: joinStorePath(prefix),
-      ...credentials,
-      ...(region !== undefined && { region }),
-      ...(endpoint !== undefined && { endpoint }),
-      ...(pathStyle === true && { pathStyle }),
-      ...(caSecretName !== undefined && { ca: `${CA_PATH}/ca.crt` }),
-    };
+export function buildStoreConfig({
+  secretName,
+  httpsProxy,
+  s3,
+  gcs,
+  azure,
+  pvc,
+}: StoreLocationSpec): BackupStoreConfig {
+  const access = {
+    ...(secretName !== undefined && { credentials: CREDENTIALS_PATH }),
+    ...(httpsProxy && { httpsProxy: buildProxyConfig(httpsProxy) }),
+  };
+  if (s3) return buildS3Config(s3, access);
+  if (gcs) {
+    const key = gcs.kmsKeyName !== undefined && { kmsKeyName: gcs.kmsKeyName };
+    return { kind: "gcs", bucket: gcs.bucket, prefix: joinStorePath(gcs.prefix), ...access, ...key };
   }
-  if (gcs) return { kind: "gcs", bucket: gcs.bucket, prefix: joinStorePath(gcs.prefix), ...credentials };
   if (azure) {
-    const { container, prefix, endpoint } = azure;
+    const { container, encryptionScope, prefix, endpoint } = azure;
     const at = endpoint !== undefined && { endpoint };
-    return { kind: "azure", container, prefix: joinStorePath(prefix), ...at, ...credentials };
+    const scope = encryptionScope !== undefined && { encryptionScope };
+    return { kind: "azure", container, prefix: joinStorePath(prefix), ...at, ...access, ...scope };
   }
   return { kind: "directory", path: `${STORE_PATH}/${joinStorePath(pvc?.path)}`.replace(/\/$/, "") };
 }
 
-/**
- * Secret names in the Job's namespace. Secrets from another namespace are copied there for the Job's
- * lifetime.
- */
-export interface StoreSecretNames {
-  readonly credentials?: string;
-  readonly authority?: string;
+function buildS3Config(
+  s3: NonNullable<StoreLocationSpec["s3"]>,
+  access: ObjectStoreAccess,
+): BackupStoreConfig {
+  const { bucket, prefix = "", region, endpoint, pathStyle, caSecretName, storageClass, kmsKeyId } = s3;
+  return {
+    kind: "s3",
+    bucket,
+    prefix: joinStorePath(prefix),
+    ...access,
+    ...(region !== undefined && { region }),
+    ...(endpoint !== undefined && { endpoint }),
+    ...(pathStyle === true && { pathStyle }),
+    ...(caSecretName !== undefined && { ca: `${CA_PATH}/ca.crt` }),
+    ...(storageClass !== undefined && { storageClass }),
+    ...(kmsKeyId !== undefined && { kmsKeyId }),
+  };
+}
+
+const buildProxyConfig = ({
+  url,
+  secretName,
+  caSecretName,
+}: NonNullable<StoreLocationSpec["httpsProxy"]>): StoreProxyConfig => ({
+  url,
+  ...(secretName !== undefined && { credentials: PROXY_CREDENTIALS_PATH }),
+  ...(caSecretName !== undefined && { ca: `${PROXY_CA_PATH}/ca.crt` }),
+});
+
+/** A Secret that a store refers to. One in another namespace is copied to the Job's for the Job's lifetime. */
+interface StoreSecret {
+  /** Its name in the store's namespace. */
+  readonly original: string;
+  /** Its name in the Job's namespace. */
+  readonly mounted: string;
+  readonly volume: string;
+  readonly path: string;
+  /** Selects the entries that the Job reads. No others are copied. */
+  readonly isRead: (key: string, text: string) => boolean;
 }
 
 /** Copied Secrets are named after `job`. */
-export function getStoreSecretNames({ place, home }: ResolvedBackupStore, job: string): StoreSecretNames {
-  const name = (own: string | undefined, copy: string): string | undefined =>
-    own === undefined || home === undefined ? own : `${job}-${copy}`;
-  const credentials = name(place.secretName, "store");
-  const authority = name(place.s3?.caSecretName, "ca");
-  return { ...(credentials !== undefined && { credentials }), ...(authority !== undefined && { authority }) };
+export function listStoreSecrets({ place, home }: ResolvedBackupStore, job: string): StoreSecret[] {
+  const { s3, httpsProxy } = place;
+  const isCredential: StoreSecret["isRead"] = (key, text) =>
+    isStoreCredential(buildStoreConfig(place).kind, key, text);
+  const isLogin = (key: string): boolean => PROXY_CREDENTIAL_KEYS.includes(key);
+  const isCa = (key: string): boolean => key === "ca.crt";
+  const candidates = [
+    [place.secretName, "store", "store-credentials", CREDENTIALS_PATH, isCredential],
+    [s3?.caSecretName, "ca", "store-ca", CA_PATH, isCa],
+    [httpsProxy?.secretName, "store-proxy", "store-proxy", PROXY_CREDENTIALS_PATH, isLogin],
+    [httpsProxy?.caSecretName, "store-proxy-ca", "store-proxy-ca", PROXY_CA_PATH, isCa],
+  ] as const;
+  return candidates.flatMap(([original, suffix, volume, path, isRead]) =>
+    original === undefined
+      ? []
+      : [{ original, mounted: home === undefined ? original : `${job}-${suffix}`, volume, path, isRead }],
+  );
 }
 
 /** Builds the volumes that a Job's pod needs to access the store. */
 export function buildStoreVolumes(found: ResolvedBackupStore, job: string): PodVolumes[] {
   const { pvc, nfs } = found.place;
-  const { credentials, authority } = getStoreSecretNames(found, job);
-  const secret = (name: string, secretName: string | undefined, path: string): PodVolumes[] =>
-    secretName === undefined ? [] : [mountReadOnly(buildSecretVolume(name, secretName), path)];
   const source: Omit<V1Volume, "name"> | undefined = pvc
     ? { persistentVolumeClaim: { claimName: pvc.claimName } }
     : nfs && { nfs: { server: nfs.server, path: nfs.path } };
   return [
     ...(source ? [mountWritable({ name: "store", ...source }, STORE_PATH)] : []),
-    ...secret("store-credentials", credentials, CREDENTIALS_PATH),
-    ...secret("store-ca", authority, CA_PATH),
+    ...listStoreSecrets(found, job).map(({ volume, mounted, path }) =>
+      mountReadOnly(buildSecretVolume(volume, mounted), path),
+    ),
   ];
 }

@@ -192,6 +192,21 @@ const store = (spec: object, name = "trial"): ResourceFixture => ({ kind: "MySQL
 /** Invalid backup locations, which are tested both in a cluster and in a MySQLBackupStore. */
 const INVALID_LOCATIONS: readonly (readonly [place: object, field: string, wrong: string])[] = [
   [
+    { s3: { bucket: "mysql", storageClass: "GLACIER" } },
+    "s3.storageClass",
+    "must allow immediate reads; got GLACIER. Use a class such as STANDARD_IA or GLACIER_IR.",
+  ],
+  [
+    { gcs: { bucket: "mysql" }, httpsProxy: { url: "http://me:secret@proxy:3128" } },
+    "httpsProxy.url",
+    "must be an HTTP or HTTPS URL without a login or path. Use a value such as http://proxy.example.com:3128, and secretName for the login.",
+  ],
+  [
+    { s3: { bucket: "mysql", endpoint: "http://minio:9000" }, httpsProxy: { url: "http://proxy:3128" } },
+    "httpsProxy",
+    "requires an s3, gcs or azure store with an HTTPS endpoint. Remove it, or use such a store.",
+  ],
+  [
     { s3: { bucket: "mysql", endpoint: "minio:9000" } },
     "s3.endpoint",
     "must be a URL; got minio:9000. Use a value such as https://s3.example.com.",

@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import type { Agent } from "node:https";
 import { Readable } from "node:stream";
 import {
   AnonymousCredential,
@@ -37,6 +38,7 @@ const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   AccountIsDisabled: "rights",
   BlobImmutableDueToPolicy: "kept",
   BlobImmutableDueToLegalHold: "kept",
+  BlobArchived: "archived",
   ServerBusy: "busy",
 };
 
@@ -51,7 +53,11 @@ export class AzureBlobBackend implements ObjectStoreBackend {
   private readonly requests: StoreRequestRunner;
   private readonly concurrency: number;
 
-  private constructor(container: ContainerClient, { credentials, limits }: StoreBackendOptions) {
+  private constructor(
+    container: ContainerClient,
+    private readonly encryption: Pick<AzureStoreConfig, "encryptionScope">,
+    { credentials, limits }: StoreBackendOptions,
+  ) {
     this.container = container;
     // Omits the query string, which may hold a signature.
     const { origin, pathname } = new URL(container.url);
@@ -63,7 +69,10 @@ export class AzureBlobBackend implements ObjectStoreBackend {
 
   static open(config: AzureStoreConfig, backendOptions: StoreBackendOptions): AzureBlobBackend {
     return new AzureBlobBackend(
-      createAzureBlobClient(config, backendOptions.credentials).getContainerClient(config.container),
+      createAzureBlobClient(config, backendOptions.credentials, backendOptions.httpsAgent).getContainerClient(
+        config.container,
+      ),
+      { encryptionScope: config.encryptionScope },
       backendOptions,
     );
   }
@@ -85,7 +94,7 @@ export class AzureBlobBackend implements ObjectStoreBackend {
       const { bytes } = first;
       return this.writeOnce(blob, bytes.length, () =>
         this.requests.sendOnce(
-          (abortOptions) => blob.upload(bytes, bytes.length, abortOptions),
+          (abortOptions) => blob.upload(bytes, bytes.length, { ...abortOptions, ...this.encryption }),
           bytes.length,
         ),
       );
@@ -97,7 +106,8 @@ export class AzureBlobBackend implements ObjectStoreBackend {
     const send = async ({ bytes }: MultipartUploadPart, number: number): Promise<void> => {
       const block = Buffer.from(`${upload}-${String(number).padStart(5, "0")}`).toString("base64");
       await this.requests.send(
-        (abortOptions) => blob.stageBlock(block, bytes, bytes.length, abortOptions),
+        (abortOptions) =>
+          blob.stageBlock(block, bytes, bytes.length, { ...abortOptions, ...this.encryption }),
         bytes.length * this.concurrency,
       );
       blocks[number - 1] = block;
@@ -105,7 +115,9 @@ export class AzureBlobBackend implements ObjectStoreBackend {
     };
     await sendUploadParts(prependUploadPart(first, parts), send, this.concurrency);
     await this.writeOnce(blob, size, () =>
-      this.requests.sendOnce((abortOptions) => blob.commitBlockList(blocks, abortOptions)),
+      this.requests.sendOnce((abortOptions) =>
+        blob.commitBlockList(blocks, { ...abortOptions, ...this.encryption }),
+      ),
     );
   }
 
@@ -132,7 +144,7 @@ export class AzureBlobBackend implements ObjectStoreBackend {
     const conditions = { ifNoneMatch: "*" };
     try {
       await this.requests.sendOnce(
-        (abortOptions) => blob.upload(body, body.length, { ...abortOptions, conditions }),
+        (abortOptions) => blob.upload(body, body.length, { ...abortOptions, ...this.encryption, conditions }),
         body.length,
       );
       return true;
@@ -187,8 +199,10 @@ export class AzureBlobBackend implements ObjectStoreBackend {
 export function createAzureBlobClient(
   { endpoint }: AzureStoreConfig,
   credentials?: StoreCredentials,
+  agent?: Agent,
 ): BlobServiceClient {
-  const options = { retryOptions: { maxTries: 1 } };
+  // The SDK passes `agent` on to its HTTP pipeline, although its own types omit the option.
+  const options = { retryOptions: { maxTries: 1 }, agent };
   const connection = credentials?.find(...AZURE_CREDENTIAL_KEYS.connection);
   if (connection !== undefined) return BlobServiceClient.fromConnectionString(connection, options);
   const account = credentials?.find(...AZURE_CREDENTIAL_KEYS.account) ?? process.env.AZURE_STORAGE_ACCOUNT;
@@ -197,7 +211,8 @@ export function createAzureBlobClient(
       "the Azure storage account is not specified; set azure.endpoint to https://ACCOUNT.blob.core.windows.net",
     );
   const url = endpoint?.replace(/\/+$/, "") ?? `https://${account}.blob.core.windows.net`;
-  if (credentials === undefined) return new BlobServiceClient(url, createAzureWorkloadCredential(), options);
+  if (credentials === undefined)
+    return new BlobServiceClient(url, createAzureWorkloadCredential(process.env, agent), options);
   const sas = credentials.find(...AZURE_CREDENTIAL_KEYS.sas)?.replace(/^\?/, "");
   if (sas !== undefined) return new BlobServiceClient(`${url}?${sas}`, new AnonymousCredential(), options);
   const key = credentials.find(...AZURE_CREDENTIAL_KEYS.key);

@@ -1,4 +1,7 @@
 import { readFile } from "node:fs/promises";
+import { request as requestHttp, type IncomingMessage } from "node:http";
+import { request as requestHttps, type Agent } from "node:https";
+import { json } from "node:stream/consumers";
 import { WorkloadIdentityError, describeAzureIdentitySource } from "./identity";
 import { StoreError } from "./store";
 
@@ -14,7 +17,7 @@ const PUBLIC_CLOUD = "https://login.microsoftonline.com/";
 const TOKEN_TIMEOUT_MS = 30_000;
 
 /** Exchanges the token of the pod's ServiceAccount for an Azure access token. */
-export const createAzureWorkloadCredential = (env: NodeJS.ProcessEnv = process.env) => ({
+export const createAzureWorkloadCredential = (env: NodeJS.ProcessEnv = process.env, httpsAgent?: Agent) => ({
   async getToken(scopes: string | string[]): Promise<Token> {
     const [client, tenant, file] = VARIABLES.map((name) => env[name]);
     if (client === undefined || tenant === undefined || file === undefined) {
@@ -30,20 +33,27 @@ export const createAzureWorkloadCredential = (env: NodeJS.ProcessEnv = process.e
       client_assertion: (await readFile(file, "utf8")).trim(),
     });
     const url = new URL(`${tenant}/oauth2/v2.0/token`, env.AZURE_AUTHORITY_HOST ?? PUBLIC_CLOUD);
-    const response = await fetch(url, {
-      method: "POST",
-      body: form,
-      signal: AbortSignal.timeout(TOKEN_TIMEOUT_MS),
-    });
-    const result = (await response.json()) as {
+    const response = await postForm(url, form, httpsAgent);
+    const result = (await json(response)) as {
       access_token?: string;
       expires_in?: number;
       error_description?: string;
     };
     if (result.access_token === undefined)
       throw new StoreError(
-        `Azure rejected ${client}, the identity of the pod's ServiceAccount, at ${url.origin} (${result.error_description?.split(/[\r\n]/)[0] ?? response.status}); check its federated credential`,
+        `Azure rejected ${client}, the identity of the pod's ServiceAccount, at ${url.origin} (${result.error_description?.split(/[\r\n]/)[0] ?? response.statusCode}); check its federated credential`,
       );
     return { token: result.access_token, expiresOnTimestamp: Date.now() + (result.expires_in ?? 0) * 1000 };
   },
 });
+
+/** Unlike `fetch`, this accepts the agent of the store's proxy. */
+function postForm(url: URL, form: URLSearchParams, agent: Agent | undefined): Promise<IncomingMessage> {
+  const headers = { "content-type": "application/x-www-form-urlencoded" };
+  const options = { method: "POST", headers, signal: AbortSignal.timeout(TOKEN_TIMEOUT_MS) };
+  return new Promise((resolve, reject) => {
+    const request =
+      url.protocol === "https:" ? requestHttps(url, { ...options, agent }) : requestHttp(url, options);
+    request.once("response", resolve).on("error", reject).end(form.toString());
+  });
+}

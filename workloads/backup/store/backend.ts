@@ -1,3 +1,4 @@
+import type { Agent } from "node:https";
 import type { Readable } from "node:stream";
 import type { StoreCredentials } from "./credentials";
 import type { StoreErrorCategory } from "./problems";
@@ -34,4 +35,6 @@ export interface StoreBackendOptions {
   /** If undefined, the pod's workload identity is used. */
   readonly credentials: StoreCredentials | undefined;
   readonly limits: StoreRequestLimits;
+  /** Carries all HTTPS requests if the store has a proxy or its own CA. */
+  readonly httpsAgent?: Agent;
 }

@@ -1,12 +1,20 @@
 import { randomUUID } from "node:crypto";
+import { globalAgent as directHttpAgent } from "node:http";
+import type { Agent } from "node:https";
 import type { Readable } from "node:stream";
-import { GoogleAuth, JWT, type AuthClient, type GoogleAuthOptions } from "google-auth-library";
+import {
+  GoogleAuth,
+  JWT,
+  type AuthClient,
+  type JWTOptions,
+  type GoogleAuthOptions,
+} from "google-auth-library";
 import type { GcsStoreConfig } from "../../../api/wire/backups";
 import type { ObjectStoreBackend, ObjectDownload, StoreBackendOptions } from "./backend";
 import { createMissingCredentialsError, type StoreCredentials } from "./credentials";
 import { WorkloadIdentityError, describeGoogleIdentitySource } from "./identity";
 import { splitIntoUploadParts, sendUploadParts } from "./multipart";
-import { classifyStoreError, getErrorHttpStatus, type StoreErrorCategory } from "./problems";
+import { classifyStoreError, getErrorHttpStatus, isProxyFailure, type StoreErrorCategory } from "./problems";
 import { StoreRequestRunner, type SdkAbortOptions } from "./requests";
 import type { StoredObject } from "./store";
 
@@ -52,25 +60,29 @@ export class GcsBackend implements ObjectStoreBackend {
   readonly secrets: readonly string[];
   private readonly endpoint: string;
   private readonly objects: string;
+  private readonly encryption: Pick<GcsStoreConfig, "kmsKeyName">;
   private readonly requests: StoreRequestRunner;
 
   private constructor(
-    { bucket, endpoint }: GcsStoreConfig,
+    { bucket, endpoint, kmsKeyName }: GcsStoreConfig,
     private readonly auth: GoogleAuth,
     { credentials, limits }: StoreBackendOptions,
   ) {
     this.endpoint = endpoint?.replace(/\/+$/, "") ?? GOOGLE;
     this.objects = `/storage/v1/b/${encodeURIComponent(bucket)}/o`;
+    this.encryption = kmsKeyName === undefined ? {} : { kmsKeyName };
     this.place = `bucket ${bucket} at ${endpoint ?? "Google Cloud Storage"}`;
     this.secrets = credentials?.values ?? [];
     this.requests = new StoreRequestRunner(limits, this.classifyError);
   }
 
   static open(config: GcsStoreConfig, backendOptions: StoreBackendOptions): GcsBackend {
-    const { credentials } = backendOptions;
+    const { credentials, httpsAgent } = backendOptions;
+    const clientOptions = httpsAgent ? buildProxyOptions(httpsAgent) : {};
     const auth = new GoogleAuth({
       scopes: [SCOPE],
-      ...(credentials && buildAuthOptions(findJsonKey(credentials))),
+      clientOptions,
+      ...(credentials && buildAuthOptions(findJsonKey(credentials), clientOptions)),
     });
     // A service account's key then signs the requests itself, and no token is fetched.
     auth.useJWTAccessWithScope = true;
@@ -85,7 +97,7 @@ export class GcsBackend implements ObjectStoreBackend {
   /** Uploads in parts. The object appears when the last part is stored. */
   async put(name: string, body: Readable): Promise<void> {
     const begin = { method: "POST", url: `/upload${this.objects}` } as const;
-    const params = { uploadType: "resumable", name };
+    const params = { uploadType: "resumable", name, ...this.encryption };
     const { headers } = await this.requests.send((abortOptions) =>
       this.call({ ...abortOptions, ...begin, params }),
     );
@@ -121,7 +133,7 @@ export class GcsBackend implements ObjectStoreBackend {
 
   async create(key: string, body: Buffer): Promise<boolean> {
     const { data, type } = buildMultipartBody(key, body);
-    const params = { uploadType: "multipart", ifGenerationMatch: "0" };
+    const params = { uploadType: "multipart", ifGenerationMatch: "0", ...this.encryption };
     const call = { method: "POST", url: `/upload${this.objects}`, params, data } as const;
     try {
       const headers = { "content-type": type };
@@ -191,16 +203,25 @@ export class GcsBackend implements ObjectStoreBackend {
    */
   private async findIdentity(): Promise<AuthClient> {
     try {
-      const client = await this.auth.getClient();
+      const client = await this.getClient();
       await client.getRequestHeaders();
       return client;
     } catch (error) {
+      if (isProxyFailure(error)) throw error;
       throw new WorkloadIdentityError(this.place, describeGoogleIdentitySource(process.env), error);
     }
   }
 
+  /** The library exchanges a federated token with a second HTTP client, which would bypass the proxy. */
+  private async getClient(): Promise<AuthClient> {
+    const client = await this.auth.getClient();
+    const { stsCredential } = client as unknown as { stsCredential?: Pick<AuthClient, "transporter"> };
+    if (stsCredential) stsCredential.transporter.defaults.agent ??= client.transporter.defaults.agent;
+    return client;
+  }
+
   private async call<T>({ url, abortSignal, ...call }: ApiRequest): Promise<ApiResponse<T>> {
-    const client = await (this.secrets.length > 0 ? this.auth.getClient() : this.findIdentity());
+    const client = await (this.secrets.length > 0 ? this.getClient() : this.findIdentity());
     return client.request<T>({
       ...call,
       url: this.endpoint + url,
@@ -246,11 +267,21 @@ export const parseUploadedByteCount = (range: string | null): number => {
   return end === undefined ? 0 : Number(end) + 1;
 };
 
+type TransportOptions = Pick<JWTOptions, "transporterOptions">;
+
+/** A federated identity may read its token from a plain HTTP service on the node, which a proxy cannot reach. */
+const buildProxyOptions = (httpsAgent: Agent): TransportOptions => ({
+  transporterOptions: { agent: ({ protocol }) => (protocol === "https:" ? httpsAgent : directHttpAgent) },
+});
+
 /** Accepts a service account key or the configuration of a federated identity. */
-function buildAuthOptions(key: Readonly<Record<string, string>>): GoogleAuthOptions {
+function buildAuthOptions(
+  key: Readonly<Record<string, string>>,
+  transport: TransportOptions,
+): GoogleAuthOptions {
   const { type, client_email: email, private_key: secret, private_key_id: keyId } = key;
   if (type !== "service_account") return { credentials: key };
-  return { authClient: new JWT({ email, key: secret, keyId, scopes: [SCOPE] }) };
+  return { authClient: new JWT({ ...transport, email, key: secret, keyId, scopes: [SCOPE] }) };
 }
 
 /** Finds a service account key or federated identity file under any name in the Secret. */

@@ -2,6 +2,7 @@ import type { BackupStoreConfig } from "../../../api/wire/backups";
 import type { ObjectStoreBackend, StoreBackendOptions } from "./backend";
 import { RetryingObjectStore } from "./common";
 import { readStoreCredentials } from "./credentials";
+import { createStoreHttpsAgent } from "./httpsAgent";
 import { DEFAULT_STORE_LIMITS, type StoreRequestLimits } from "./requests";
 import type { BackupObjectStore } from "./store";
 
@@ -13,7 +14,12 @@ export async function openBackupStore(
   const folder = config.kind === "directory" ? undefined : config.credentials;
   const credentials = folder === undefined ? undefined : await readStoreCredentials(folder);
   const prefix = config.kind === "directory" ? "" : config.prefix;
-  return new RetryingObjectStore(await loadBackend(config, { credentials, limits }), prefix, limits);
+  const httpsAgent = config.kind === "directory" ? undefined : await createStoreHttpsAgent(config, limits);
+  return new RetryingObjectStore(
+    await loadBackend(config, { credentials, limits, httpsAgent }),
+    prefix,
+    limits,
+  );
 }
 
 /** Loads only the SDK that is needed. Loading all of them takes a second and 60 MB. */

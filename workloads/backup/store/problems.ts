@@ -17,13 +17,23 @@ export type StoreErrorCategory =
   | "no host"
   | "busy"
   | "certificate"
+  | "storage class"
+  | "archived"
+  | "encryption key"
+  | "proxy unreachable"
+  | "proxy login"
+  | "proxy denied"
+  | "proxy upstream"
   | "other";
 
 const ADVICE: Readonly<
   Record<Exclude<StoreErrorCategory, "no object">, readonly [what: string, remedy: string]>
 > = {
   credentials: ["the credentials were rejected", "correct the store's Secret"],
-  rights: ["access denied", "grant the credentials permission to read, write, list and delete objects"],
+  rights: [
+    "access denied",
+    "grant the credentials permission to read, write, list and delete objects, and to use the KMS key if there is one",
+  ],
   missing: ["it does not exist", "create it, or correct its name"],
   kept: [
     "a retention policy or hold prevents overwriting or deleting objects",
@@ -42,8 +52,30 @@ const ADVICE: Readonly<
   busy: ["it is overloaded or has an internal error", "check the store's logs if this persists"],
   certificate: [
     "its certificate is not trusted",
-    "set the store's caSecretName to a Secret with the issuing CA, and use a host name that the certificate covers",
+    "set the store's caSecretName (in s3 or httpsProxy) to a Secret with the issuing CA, and use a host name that the certificate covers",
   ],
+  "storage class": ["it does not offer the storage class", "correct or remove the store's s3.storageClass"],
+  archived: [
+    "an object is in an archive tier and cannot be read",
+    "restore it with the provider's tools, and exclude the store from lifecycle rules that archive objects",
+  ],
+  "encryption key": [
+    "its encryption key cannot be used",
+    "check the store's s3.kmsKeyId, and that the key is enabled and in the bucket's region",
+  ],
+  "proxy unreachable": [
+    "its proxy is not responding",
+    "check the store's httpsProxy.url and that pods are allowed to connect to it",
+  ],
+  "proxy login": [
+    "its proxy requires a valid login",
+    "set the store's httpsProxy.secretName to a Secret with the correct username and password",
+  ],
+  "proxy denied": [
+    "its proxy refused the connection",
+    "allow CONNECT requests to the store and its token service in the proxy",
+  ],
+  "proxy upstream": ["its proxy cannot reach it", "check the store's address and the proxy's logs"],
   other: ["the request failed", "fix the reported cause, or check the store's logs"],
 };
 
@@ -111,6 +143,9 @@ export const collectErrorCodes = (error: unknown): string[] =>
     .flatMap(({ Code, code, name }) => [Code, code, name])
     .filter((one): one is string => typeof one === "string" && one !== "Error");
 
+export const isProxyFailure = (error: unknown): boolean =>
+  collectErrorCodes(error).some((code) => code.startsWith(PROXY_CODE_PREFIX));
+
 /** Returns undefined if the store did not respond. */
 export function getErrorHttpStatus(error: unknown): number | undefined {
   for (const { status, statusCode, code, $metadata } of walkCauses(error)) {
@@ -122,6 +157,17 @@ export function getErrorHttpStatus(error: unknown): number | undefined {
   return undefined;
 }
 
+/** Begins the code of a failed tunnel, and is followed by the proxy's HTTP status or a Node.js code. */
+export const PROXY_CODE_PREFIX = "PROXY_";
+
+function classifyProxyFailure(cause: string): StoreErrorCategory {
+  const status = Number(cause);
+  if (Number.isNaN(status))
+    return CATEGORY_BY_CODE[cause] === "certificate" ? "certificate" : "proxy unreachable";
+  if (status === 401 || status === 407) return "proxy login";
+  return CATEGORY_BY_STATUS[status] === "busy" ? "proxy upstream" : "proxy denied";
+}
+
 /** @param known the codes that are specific to one kind of store */
 export function classifyStoreError(
   error: unknown,
@@ -129,6 +175,7 @@ export function classifyStoreError(
 ): StoreErrorCategory {
   const codes = collectErrorCodes(error);
   for (const code of codes) {
+    if (code.startsWith(PROXY_CODE_PREFIX)) return classifyProxyFailure(code.slice(PROXY_CODE_PREFIX.length));
     const problem = known[code] ?? CATEGORY_BY_CODE[code];
     if (problem !== undefined) return problem;
   }

@@ -19,7 +19,14 @@ const MIN_BYTES_PER_MS = 256;
 const RETRY_BACKOFF = { initialMs: 500, maxMs: 10_000 };
 
 /** Clock skew is included because the AWS SDK corrects its clock offset from the error response. */
-const TRANSIENT_CATEGORIES: readonly StoreErrorCategory[] = ["no answer", "no host", "busy", "clock"];
+const TRANSIENT_CATEGORIES: readonly StoreErrorCategory[] = [
+  "no answer",
+  "no host",
+  "busy",
+  "clock",
+  "proxy unreachable",
+  "proxy upstream",
+];
 
 /** The option that lets an SDK call be cancelled. */
 export interface SdkAbortOptions {

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { Agent } from "node:https";
 import type { Readable } from "node:stream";
 import {
@@ -14,7 +13,9 @@ import {
   S3Client,
   UploadPartCommand,
   type CompletedPart,
+  type PutObjectRequest,
   type S3ClientConfig,
+  type StorageClass,
 } from "@aws-sdk/client-s3";
 import type { S3StoreConfig } from "../../../api/wire/backups";
 import { S3_CREDENTIAL_KEYS } from "../../../api/wire/storeKeys";
@@ -29,7 +30,7 @@ import {
   prependUploadPart,
   type MultipartUploadPart,
 } from "./multipart";
-import { collectErrorCodes, classifyStoreError, type StoreErrorCategory } from "./problems";
+import { collectErrorCodes, classifyStoreError, isProxyFailure, type StoreErrorCategory } from "./problems";
 import { StoreRequestRunner } from "./requests";
 import type { StoredObject } from "./store";
 
@@ -72,6 +73,15 @@ const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   PermanentRedirect: "region",
   AuthorizationHeaderMalformed: "region",
   IllegalLocationConstraintException: "region",
+  InvalidStorageClass: "storage class",
+  InvalidObjectState: "archived",
+  "KMS.NotFoundException": "encryption key",
+  "KMS.DisabledException": "encryption key",
+  "KMS.KMSInvalidStateException": "encryption key",
+  "KMS.InvalidKeyUsageException": "encryption key",
+  "KMS.ThrottlingException": "busy",
+  // MinIO sends this with status 404, which would otherwise mean a missing bucket.
+  "kms:KeyNotFound": "encryption key",
   QuotaExceeded: "full",
   XMinioStorageFull: "full",
   InsufficientStorage: "full",
@@ -94,23 +104,36 @@ export class S3Backend implements ObjectStoreBackend {
   private readonly bucket: string;
   /** Amazon S3 supports the newer checksums that the SDK adds. */
   private readonly isAws: boolean;
+  /** Sent with every request that creates an object, because bucket policies can require them. */
+  private readonly objectSettings: Pick<
+    PutObjectRequest,
+    "StorageClass" | "ServerSideEncryption" | "SSEKMSKeyId"
+  >;
   private readonly client: S3Client;
   private readonly requests: StoreRequestRunner;
   private readonly concurrency: number;
 
-  private constructor({ bucket, endpoint }: S3StoreConfig, client: S3Client, options: StoreBackendOptions) {
+  private constructor(
+    { bucket, endpoint, storageClass, kmsKeyId }: S3StoreConfig,
+    client: S3Client,
+    options: StoreBackendOptions,
+  ) {
     this.bucket = bucket;
     this.isAws = isAwsEndpoint(endpoint);
     this.place = `bucket ${bucket} at ${endpoint ?? "Amazon S3"}`;
+    this.objectSettings = {
+      ...(storageClass !== undefined && { StorageClass: storageClass as StorageClass }),
+      ...(kmsKeyId !== undefined && { ServerSideEncryption: "aws:kms", SSEKMSKeyId: kmsKeyId }),
+    };
     this.client = client;
     this.secrets = options.credentials?.values ?? [];
     this.requests = new StoreRequestRunner(options.limits, this.classifyError);
     this.concurrency = options.limits.atOnce ?? 1;
   }
 
-  static async open(config: S3StoreConfig, options: StoreBackendOptions): Promise<S3Backend> {
-    const { endpoint, pathStyle = false, ca } = config;
-    const { credentials, limits } = options;
+  static open(config: S3StoreConfig, options: StoreBackendOptions): S3Backend {
+    const { endpoint, pathStyle = false } = config;
+    const { credentials, limits, httpsAgent = new Agent({ keepAlive: true }) } = options;
     const client = new S3Client({
       region:
         config.region ??
@@ -121,10 +144,8 @@ export class S3Backend implements ObjectStoreBackend {
       followRegionRedirects: true,
       forcePathStyle: pathStyle,
       maxAttempts: 1,
-      requestHandler: {
-        connectionTimeout: limits.requestMs,
-        httpsAgent: new Agent({ keepAlive: true, ...(ca && { ca: await readFile(ca) }) }),
-      },
+      // The SDK also uses this handler for STS, but not for the identity services on the node.
+      requestHandler: { connectionTimeout: limits.requestMs, httpsAgent },
       // Backups have digests of their own.
       responseChecksumValidation: "WHEN_REQUIRED",
       // Other stores often reject the newer checksums, so they get Content-MD5.
@@ -150,6 +171,7 @@ export class S3Backend implements ObjectStoreBackend {
     middlewareStack.add(
       (next) => async (request) => {
         await config.credentials().catch((error: unknown) => {
+          if (isProxyFailure(error)) throw error;
           throw new WorkloadIdentityError(this.place, describeAwsIdentitySource(process.env), error);
         });
         return next(request);
@@ -162,7 +184,11 @@ export class S3Backend implements ObjectStoreBackend {
     const parts = splitIntoUploadParts(body, UPLOAD_PART_BYTES, this.concurrency);
     const first = await readFirstUploadPart(parts);
     if (!first.last) return this.putParts(key, prependUploadPart(first, parts));
-    const command = new PutObjectCommand({ ...this.locateObject(key), ...this.buildBody(first.bytes) });
+    const command = new PutObjectCommand({
+      ...this.locateObject(key),
+      ...this.objectSettings,
+      ...this.buildBody(first.bytes),
+    });
     await this.requests.send((abortOptions) => this.client.send(command, abortOptions), first.bytes.length);
   }
 
@@ -173,6 +199,7 @@ export class S3Backend implements ObjectStoreBackend {
     const write = (condition: { IfNoneMatch?: string }): Promise<unknown> => {
       const command = new PutObjectCommand({
         ...this.locateObject(key),
+        ...this.objectSettings,
         ...this.buildBody(body),
         ...condition,
       });
@@ -243,7 +270,11 @@ export class S3Backend implements ObjectStoreBackend {
 
   private async putParts(key: string, parts: AsyncIterable<MultipartUploadPart>): Promise<void> {
     const checked = this.isAws ? ({ ChecksumAlgorithm: "CRC32" } as const) : {};
-    const begin = new CreateMultipartUploadCommand({ ...this.locateObject(key), ...checked });
+    const begin = new CreateMultipartUploadCommand({
+      ...this.locateObject(key),
+      ...this.objectSettings,
+      ...checked,
+    });
     const { UploadId } = await this.requests.send((abortOptions) => this.client.send(begin, abortOptions));
     const upload = { ...this.locateObject(key), UploadId };
     const Parts: CompletedPart[] = [];
