@@ -20,7 +20,7 @@ let proxies: ProxyRouteNotifier;
 beforeEach(() => {
   state = { now: 0, leads: false, serves: true, epoch: 3, isEnding: false };
   const names = ["shop-0", "shop-1", "shop-2"];
-  const intent = { maxLagMs: 10_000, usePrimary: "fallback", members: names.map((name) => ({ name })) };
+  const intent = { maxLagMs: 10_000, usePrimary: "fallback", members: names.map((name) => ({ name })), poolingProxies: 2, onlineConfig: { max_connections: "100" } };
   proxies = new ProxyRouteNotifier({
     self,
     topology: {
@@ -45,6 +45,10 @@ test("a replica reports that it serves reads, and the addresses of the other mem
   expect(parseWireMessage(AGENT_ROUTE_SCHEMA, route)).toEqual(route);
   expect(route).toMatchObject({ leads: false, serves: true, term: 3, others: ["10.0.0.2", "10.0.0.3"] });
   expect(route.readers).toBeUndefined();
+});
+
+test("a member reports how many of its connections each pooling proxy may use", async () => {
+  expect((await proxies.poll(undefined)).poolSize).toBe(33);
 });
 
 test("a pending route poll resolves as soon as the member is elected", async () => {

@@ -3,6 +3,7 @@
  * other members do (api/wire/route.ts). Changes are reported immediately. This module makes no decisions.
  */
 import { createHash } from "node:crypto";
+import { computeProxyPoolSize } from "../../api/plan/proxyPool";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { PublishedEndpoint } from "../../api/wire/publish";
 import { ROUTE_LONG_POLL_MS, type AgentRoute } from "../../api/wire/route";
@@ -92,6 +93,8 @@ export class ProxyRouteNotifier {
     const { clusterId, formerClusterIds, epoch: term, isEnding } = topology.member();
     const leads = topology.canCommit();
     const readers = leads ? this.readers() : undefined;
+    const intent = this.options.intent();
+    const poolSize = intent && computeProxyPoolSize(intent);
     const fields = {
       instance: self.instance,
       clusterId,
@@ -101,6 +104,7 @@ export class ProxyRouteNotifier {
       serves: !isEnding && serves(),
       ip: self.ip,
       ...(readers && { readers }),
+      ...(poolSize !== undefined && { poolSize }),
       others: [...others()].sort(),
     };
     const text = JSON.stringify(fields);

@@ -160,6 +160,8 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
   maxLagMs: countSchema,
   /** When the primary serves reads in `<c>-replicas` (`spec.services.replicas.usePrimary`). */
   usePrimary: enumSchema("never", "fallback", "always"),
+  /** The number of proxy pods that each keep a pool of connections to this member. */
+  poolingProxies: maybe(countSchema),
   /** The dynamic `[mysqld]` options, with values already rendered for SET GLOBAL. */
   onlineConfig: mapSchema(stringSchema),
 });

@@ -44,6 +44,8 @@ export const AGENT_ROUTE_SCHEMA = objectSchema({
   ip: stringSchema,
   /** The endpoints of `<c>-replicas`. Only the leader reports them, once it has selected them. */
   readers: maybe(boundedListSchema(BACKEND_ADDRESS, MAX_MEMBERS)),
+  /** The number of connections that one pooling proxy may use on this member. Since 0.4.0. */
+  poolSize: maybe(countSchema),
   /** The known addresses of the other agents. */
   others: listSchema(nameSchema),
 });

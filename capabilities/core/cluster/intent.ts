@@ -12,6 +12,7 @@ import { getMysqlMemoryBytes, type MySQLCluster } from "../../../api/kinds/mysql
 import { resourceNames } from "../../../api/kinds/names";
 import { needsDualStackAddresses } from "../../../api/plan/services";
 import { deriveLogOutputSettings } from "../../../api/plan/logs";
+import { buildProxyPoolIntent } from "../../../api/plan/proxyPool";
 import { computeOnlineOptions } from "../../../api/plan/state";
 import { resolveClusterForGroup, isStopRequested, type DefaultedCluster } from "./cluster";
 import type { ObservedInstance } from "./instance";
@@ -105,6 +106,7 @@ export function buildAgentIntent(
     ...(keyRotation !== undefined && { keyRotation }),
     ...buildFencingIntent(cluster),
     ...buildLogIntent(cluster.spec),
+    ...buildProxyPoolIntent(cluster.spec),
     ...(needsDualStackAddresses(cluster.spec) && { bothFamilies: true }),
     maxLagMs: parseDurationMs(services.replicas.maxLag),
     usePrimary: services.replicas.usePrimary,

@@ -11,6 +11,7 @@ import type {
 } from "@kubernetes/client-node";
 import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
+import { DEFAULT_PROXY_INSTANCES } from "../../../api/plan/proxyPool";
 import { AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import { PROXY_PATHS, PROXY_PORTS, type ProxySidecarConfig } from "../../../api/wire/proxy";
 import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
@@ -35,7 +36,6 @@ const GRACE_SECONDS = 30;
  * gone before the next one begins to drain.
  */
 const MIN_READY_SECONDS = GRACE_SECONDS + 10;
-const DEFAULT_PROXY_INSTANCES = 2;
 
 const SIDECAR_RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "10m", memory: "48Mi" },
