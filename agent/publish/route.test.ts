@@ -20,7 +20,13 @@ let proxies: ProxyRouteNotifier;
 beforeEach(() => {
   state = { now: 0, leads: false, serves: true, epoch: 3, isEnding: false };
   const names = ["shop-0", "shop-1", "shop-2"];
-  const intent = { maxLagMs: 10_000, usePrimary: "fallback", members: names.map((name) => ({ name })), poolingProxies: 2, onlineConfig: { max_connections: "100" } };
+  const intent = {
+    maxLagMs: 10_000,
+    usePrimary: "fallback",
+    members: names.map((name) => ({ name })),
+    poolingProxies: 2,
+    onlineConfig: { max_connections: "100" },
+  };
   proxies = new ProxyRouteNotifier({
     self,
     topology: {

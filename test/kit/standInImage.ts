@@ -68,7 +68,8 @@ function copyAll(packages: DebianPackageSet, root: string): void {
   const devices = packages.resolvePath("dev");
   const filter = (source: string): boolean => !source.startsWith(devices);
   cpSync(packages.resolvePath(""), root, { recursive: true, verbatimSymlinks: true, filter });
-  for (const tool of ["sh", "rm", "mkdir"]) symlinkSync("busybox", join(root, "usr/bin", tool));
+  for (const tool of ["sh", "rm", "mkdir", "ln", "od", "tr"])
+    symlinkSync("busybox", join(root, "usr/bin", tool));
 }
 
 /**

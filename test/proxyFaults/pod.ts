@@ -1,6 +1,7 @@
 /** Emulates a proxy pod of any type. The harness acts as the kubelet. */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { buildProxyPoolIntent } from "../../api/plan/proxyPool";
 import type { TestProcessGroup } from "../kit/monitoring/processes";
 import { TEST_MYSQL_ACCOUNTS } from "../kit/process/cluster";
 import { startProxyPod } from "../kit/proxy/processes";
@@ -39,6 +40,7 @@ export class RestartableProxyPod {
     const host = `127.0.1.${1 + Object.keys(CONTAINERS_BY_PROXY_TYPE).indexOf(type)}`;
     const options = { host, proxy: { type }, ports: MEMBER_POD_PORTS, program };
     if (type === "proxysql") {
+      await cluster.putIntent(buildProxyPoolIntent(options));
       const pod = await startProxysqlPod(started, members, options);
       await pod.writeAccounts([
         { name: TEST_MYSQL_ACCOUNTS.app.username, passwords: [TEST_MYSQL_ACCOUNTS.app.password] },

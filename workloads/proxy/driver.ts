@@ -1,12 +1,12 @@
 /** The interface through which the routing sidecar controls a proxy. */
-import type { DesiredBackends } from "./routingState";
+import type { BackendContext, DesiredBackends } from "./routingState";
 
 export interface ProxyDriver {
   /**
-   * Sets the backends that the leader of `term` reported. It returns promptly, and the driver keeps them
+   * Sets the backends that the leader reported. It returns promptly, and the driver keeps them
    * applied.
    */
-  setBackends(backends: DesiredBackends, term: number): void | Promise<void>;
+  setBackends(backends: DesiredBackends, context: BackendContext): void | Promise<void>;
   /**
    * Set if the proxy can pause clients without errors. `setBackends` then resolves once the change is in
    * effect.

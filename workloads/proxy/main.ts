@@ -41,7 +41,7 @@ function main([file]: readonly string[]): void {
           ...leader,
         });
       // Leave the proxy unchanged until a leader reports, because the sidecar may have started after it.
-      return leader === undefined ? undefined : driver.setBackends(selectProxyBackends(state), term);
+      return leader === undefined ? undefined : driver.setBackends(selectProxyBackends(state), state);
     },
   });
   // Any earlier, reads would be rejected and writes would go where a previous run of the sidecar sent them.

@@ -17,7 +17,12 @@ export interface ProxyRoutingState {
    * Members that report that they are not serving. They get no reads, even if the leader still lists them.
    */
   readonly closed: readonly string[];
+  /** The number of connections that a pooling proxy may use, for each instance that has reported one. */
+  readonly poolSizes: ReadonlyMap<string, number>;
 }
+
+/** What a driver needs to know in addition to the backends. */
+export type BackendContext = Pick<ProxyRoutingState, "clusterId" | "term" | "poolSizes">;
 
 export const createRoutingState = (clusterId: string): ProxyRoutingState => ({
   clusterId,
@@ -25,6 +30,7 @@ export const createRoutingState = (clusterId: string): ProxyRoutingState => ({
   isOpen: false,
   readers: [],
   closed: [],
+  poolSizes: new Map(),
 });
 
 export function applyAgentRoute(before: ProxyRoutingState, route: AgentRoute): ProxyRoutingState {
@@ -34,7 +40,9 @@ export function applyAgentRoute(before: ProxyRoutingState, route: AgentRoute): P
     ...state.closed.filter((name) => name !== route.instance),
     ...(route.serves || route.leads ? [] : [route.instance]),
   ];
-  return { ...updateLeader(state, route), closed };
+  const poolSizes = new Map(state.poolSizes);
+  if (route.poolSize !== undefined) poolSizes.set(route.instance, route.poolSize);
+  return { ...updateLeader(state, route), closed, poolSizes };
 }
 
 /**

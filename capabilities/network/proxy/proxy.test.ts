@@ -63,9 +63,9 @@ test("builds a ProxySQL pod that reads passwords only from a Secret", () => {
 });
 
 describe("ProxySQL query rules", () => {
-  const rules = buildProxysqlConfig({}, buildProxysqlPodEnvironment({}))
+  const rules = buildProxysqlConfig({}, buildProxysqlPodEnvironment())
     .split("\n")
-    .filter((line) => line.includes("rule_id"));
+    .filter((line) => line.includes("destination_hostgroup"));
 
   test("match on the port, so they also apply to new accounts", () => {
     expect(rules.length).toBeGreaterThan(0);
@@ -85,8 +85,7 @@ describe("ProxySQL configuration errors", () => {
 
   test("reports the line of a syntax error", () => {
     const at =
-      buildProxysqlConfig(proxy, buildProxysqlPodEnvironment(proxy)).split("\n").indexOf("wait_timeuot=5") +
-      1;
+      buildProxysqlConfig(proxy, buildProxysqlPodEnvironment()).split("\n").indexOf("wait_timeuot=5") + 1;
     expect(refusal("proxy", `Parse error at /etc/porpoise/proxy/proxysql.cnf:${at} - syntax error`)).toBe(
       'line 2 of spec.proxy.config, "wait_timeuot=5": syntax error',
     );

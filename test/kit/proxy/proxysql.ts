@@ -25,6 +25,8 @@ export const PROXYSQL_BINARY_PATH = process.env["PROXYSQL"];
 
 export interface ProxysqlPod {
   readonly host: string;
+  /** The shared volume, which contains the admin socket. */
+  readonly run: string;
   proxysql: ChildProcess;
   guide: ChildProcess;
   startProxysql(): void;
@@ -43,7 +45,8 @@ export async function startProxysqlPod(
     ports = LOOPBACK_PORTS,
     program = PROXY_SIDECAR_BUNDLE,
     tlsRules = DEFAULT_TLS_RULES,
-  }: Omit<ProxyPodOptions, "hosts">,
+    isDualStack = false,
+  }: Omit<ProxyPodOptions, "hosts"> & { readonly isDualStack?: boolean },
 ): Promise<ProxysqlPod> {
   const run = join(processes.directory, `proxysql-${host}`);
   const pathTo = (name: string): string => join(run, name);
@@ -69,17 +72,26 @@ export async function startProxysqlPod(
     maxConnections: DEFAULT_MAX_PROXY_CONNECTIONS,
     requiresTls: tlsRules.required,
   };
-  const text = buildProxysqlConfig(proxy, { ...directories, listen: host, version: "9.7.4" });
+  const text = buildProxysqlConfig(proxy, { ...directories, version: "9.7.4" });
   // The metrics endpoint is disabled because it would listen on all of the host's addresses.
   await writeFile(pathTo("proxysql.cnf"), text.replace("restapi_enabled=true", "restapi_enabled=false"));
   await writeFile(pathTo("guide.json"), JSON.stringify(config));
-  const command = ["sh", "-c", buildProxysqlStartScript(pathTo("proxysql.cnf"), directories, tlsRules)];
-  const env = { PATH: `${pathTo("bin")}:${process.env["PATH"] ?? ""}` };
+  const listen = { ipv4: host, ipv6: "[::1]" };
+  const command = [
+    "sh",
+    "-c",
+    buildProxysqlStartScript(pathTo("proxysql.cnf"), directories, tlsRules, listen),
+  ];
+  const env = {
+    PATH: `${pathTo("bin")}:${process.env["PATH"] ?? ""}`,
+    POD_IPS: isDualStack ? `${host},::1` : host,
+  };
   const proxysql = (): ChildProcess => processes.run(`proxysql-${host}`, command, env);
   const guide = (): ChildProcess =>
     processes.run(`guide-${host}`, [POD_NODE_BINARY, program, pathTo("guide.json")]);
   const pod: ProxysqlPod = {
     host,
+    run,
     proxysql: proxysql(),
     guide: guide(),
     startProxysql: () => void (pod.proxysql = proxysql()),

@@ -11,7 +11,10 @@ const POLL_INTERVAL_MS = 250;
 const COUNT_CLIENTS =
   "SELECT Variable_Value AS n FROM stats_mysql_global WHERE Variable_Name='Client_Connections_connected'";
 
-/** Never throws: an unresponsive proxy has no clients to drain. */
+/**
+ * Never throws: an unresponsive proxy has no clients to drain. The ports stay open, because `PROXYSQL PAUSE`
+ * blocks the admin interface for seconds, during which the sidecar could not apply an election.
+ */
 export async function drainProxysql(
   admin: ProxysqlAdminConnection | undefined,
   log: ProxyLogger,
@@ -19,8 +22,6 @@ export async function drainProxysql(
   if (!admin) return;
   try {
     await sleep(ENDPOINT_PROPAGATION_MS);
-    // Stop accepting new connections.
-    await admin.execute(["PROXYSQL PAUSE"]);
     const endMs = performance.now() + DRAIN_TIMEOUT_MS;
     while (performance.now() < endMs && Number((await admin.query(COUNT_CLIENTS))[0]?.["n"] ?? 0) > 0)
       await sleep(POLL_INTERVAL_MS);

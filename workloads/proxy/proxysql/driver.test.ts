@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { PROXY_ACCOUNTS_FILE, type ProxyAccount, type ProxysqlSidecarConfig } from "../../../api/wire/proxy";
 import { FakeProxysql } from "../../../test/kit/proxy/fakeProxysql";
-import { waitUntil } from "../../../test/kit/waits";
+import { sleep, waitUntil } from "../../../test/kit/waits";
 import { ProxysqlDriver } from "./driver";
 
 let folder: string;
@@ -64,7 +64,10 @@ test("applies a rotated password before the previous one is removed, and never l
 
 test("reapplies the servers and accounts after ProxySQL restarts", async () => {
   write([{ name: "app", passwords: ["one"] }]);
-  void driver.setBackends({ write: [{ instance: "s-0", ip: "10.0.0.1" }], read: [] }, 3);
+  void driver.setBackends(
+    { write: [{ instance: "s-0", ip: "10.0.0.1" }], read: [] },
+    { clusterId: "a", term: 3, poolSizes: new Map() },
+  );
   await waitUntil("the primary", async () => writers().includes("10.0.0.1"));
   await proxysql.end();
   await waitUntil("ProxySQL to become unready", async () => !driver.isUp());
@@ -95,12 +98,13 @@ test("reloads TLS when the certificate changes", async () => {
   );
 });
 
-test("draining stops new connections and waits for existing clients", async () => {
+test("draining waits for existing clients without pausing ProxySQL", async () => {
   write([]);
   await waitUntil("ProxySQL to become ready", async () => driver.isUp());
   proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='3'");
   const ended = driver.drain();
-  await waitUntil("ProxySQL to pause", async () => proxysql.orders.includes("PROXYSQL PAUSE"));
+  expect(await Promise.race([ended, sleep(4_000).then(() => "draining")])).toBe("draining");
   proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='0'");
   await ended;
+  expect(proxysql.orders).not.toContain("PROXYSQL PAUSE");
 }, 20_000);

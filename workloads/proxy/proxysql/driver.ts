@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { PROXY_ACCOUNTS_FILE, type ProxyAccount, type ProxysqlSidecarConfig } from "../../../api/wire/proxy";
 import type { ProxyDriver, ProxyLogger } from "../driver";
-import type { DesiredBackends } from "../routingState";
+import type { BackendContext, DesiredBackends } from "../routingState";
 import { ProxysqlAdminConnection } from "./admin";
 import { drainProxysql } from "./drain";
 import { buildProxysqlAccountStatements, buildProxysqlServerStatements } from "./statements";
@@ -22,7 +22,7 @@ const APPLY_TIMEOUT_MS = 1_000;
 type Part = "accounts" | "certificate" | "servers";
 
 export class ProxysqlDriver implements ProxyDriver {
-  private wanted: { readonly to: DesiredBackends; readonly term: number } | undefined;
+  private wanted: { readonly to: DesiredBackends; readonly context: BackendContext } | undefined;
   private readonly appliedDigests = new Map<Part, string>();
   private admin: ProxysqlAdminConnection | undefined;
   private wake: () => void = () => undefined;
@@ -38,8 +38,8 @@ export class ProxysqlDriver implements ProxyDriver {
     void this.maintainConnection();
   }
 
-  async setBackends(to: DesiredBackends, term: number): Promise<void> {
-    this.wanted = { to, term };
+  async setBackends(to: DesiredBackends, context: BackendContext): Promise<void> {
+    this.wanted = { to, context };
     const done = new Promise<void>((resolve) => this.waiting.push(resolve));
     this.wake();
     // The wait is bounded, because the agent is not polled again until this returns.
@@ -94,12 +94,12 @@ export class ProxysqlDriver implements ProxyDriver {
   private async syncServers(admin: ProxysqlAdminConnection): Promise<void> {
     // Clients wait until a leader has reported.
     if (!this.wanted) return;
-    const { to, term } = this.wanted;
+    const { to, context } = this.wanted;
     const waiting = this.waiting.splice(0);
     const { mysqlPort: port, maxConnections } = this.config;
-    const statements = buildProxysqlServerStatements(to, { term, port, maxConnections });
+    const statements = buildProxysqlServerStatements(to, { ...context, port, maxConnections });
     await this.applyIfChanged(admin, "servers", {
-      digest: JSON.stringify([to, term]),
+      digest: statements.join(),
       statements,
       about: to,
     });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { BackendAddress } from "../../../api/wire/route";
 import { FakeProxysql } from "../../../test/kit/proxy/fakeProxysql";
-import type { DesiredBackends } from "../routingState";
+import type { BackendContext, DesiredBackends } from "../routingState";
 import { ProxysqlAdminConnection } from "./admin";
 import { buildProxysqlAccountStatements, buildProxysqlServerStatements } from "./statements";
 
@@ -25,9 +25,16 @@ afterEach(async () => {
 const buildAddress = (instance: string): BackendAddress => ({ instance, ip: `10.0.0.${instance.at(-1)}` });
 const buildAddresses = (names: string): readonly BackendAddress[] =>
   names.split(" ").filter(Boolean).map(buildAddress);
-const applyBackends = (write: string, read: string, term: number): Promise<void> => {
+const applyBackends = (
+  write: string,
+  read: string,
+  term: number,
+  { clusterId = "a", poolSizes = new Map() }: Partial<BackendContext> = {},
+): Promise<void> => {
   const wanted: DesiredBackends = { write: buildAddresses(write), read: buildAddresses(read) };
-  return admin.execute(buildProxysqlServerStatements(wanted, { term, port: 3306, maxConnections: 100 }));
+  return admin.execute(
+    buildProxysqlServerStatements(wanted, { clusterId, term, poolSizes, port: 3306, maxConnections: 100 }),
+  );
 };
 /** Returns each server as its hostgroup and address, such as "0 10.0.0.1". */
 const servers = (): string[] =>
@@ -70,6 +77,12 @@ describe("ProxySQL routing", () => {
     expect(proxysql.runtime.SERVERS).toEqual(before);
   });
 
+  test("follows the primary of a restored cluster, whose terms start again", async () => {
+    await applyBackends("s-1", "s-2", 9);
+    await applyBackends("s-0", "s-1", 1, { clusterId: "b" });
+    expect(servers()).toEqual(["0 10.0.0.0", "1 10.0.0.1"]);
+  });
+
   test("removes a replica that stops serving within the same term", async () => {
     await applyBackends("s-0", "s-1 s-2", 3);
     await applyBackends("s-0", "s-2", 3);
@@ -80,6 +93,17 @@ describe("ProxySQL routing", () => {
     await applyBackends("s-0", "s-0", 3);
     expect(servers()).toEqual(["0 10.0.0.0", "1 10.0.0.0"]);
   });
+});
+
+test.each([
+  ["each member to its own pool size", "s-1", { "s-0": 33, "s-1": 16 }, [33, 16]],
+  ["a reader that has not reported to the smallest pool size", "s-2", { "s-0": 33, "s-1": 16 }, [33, 16]],
+  ["a primary that serves reads to one pool in total", "s-0", { "s-0": 34 }, [23, 11]],
+  ["no hostgroup to zero connections", "s-0", { "s-0": 1 }, [1, 1]],
+  ["members with older agents to the client limit", "s-1", {}, [100, 100]],
+])("limits %s", async (_, read, sizes, limits) => {
+  await applyBackends("s-0", read, 3, { poolSizes: new Map(Object.entries(sizes)) });
+  expect(proxysql.runtime.SERVERS.map((row) => row["max_connections"])).toEqual(limits);
 });
 
 test("configures both passwords of an account, including special characters", async () => {

@@ -3,18 +3,36 @@
  * effect when they are loaded to runtime. Pure.
  */
 import type { ProxyAccount } from "../../../api/wire/proxy";
-import type { DesiredBackends } from "../routingState";
+import type { BackendAddress } from "../../../api/wire/route";
+import type { BackendContext, DesiredBackends } from "../routingState";
 
 export const PROXYSQL_HOSTGROUPS = { write: 0, read: 1 } as const;
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
-export interface ProxysqlServerOptions {
-  /** The term of the leader that reported the backends. */
-  readonly term: number;
+export interface ProxysqlServerOptions extends BackendContext {
   readonly port: number;
-  /** The connection limit for each server. */
+  /** The connection limit for each server while no agent has reported a pool size. */
   readonly maxConnections: number;
+}
+
+/** ProxySQL limits each hostgroup separately, so a primary that also serves reads has to split its pool. */
+const PRIMARY_READ_SHARE = 1 / 3;
+
+function listServerRows(
+  { write, read }: DesiredBackends,
+  { poolSizes, maxConnections }: ProxysqlServerOptions,
+) {
+  const buildRow = (group: number, { instance, ip }: BackendAddress, shareIfInBoth: number) => {
+    // The leader can list a reader before the reader's own report arrives.
+    const size = poolSizes.get(instance) ?? Math.min(maxConnections, ...poolSizes.values());
+    const isInBoth = [write, read].every((members) => members.some((member) => member.ip === ip));
+    return { group, ip, limit: isInBoth ? Math.max(1, Math.round(size * shareIfInBoth)) : size };
+  };
+  return [
+    ...write.map((member) => buildRow(PROXYSQL_HOSTGROUPS.write, member, 1 - PRIMARY_READ_SHARE)),
+    ...read.map((member) => buildRow(PROXYSQL_HOSTGROUPS.read, member, PRIMARY_READ_SHARE)),
+  ];
 }
 
 /**
@@ -23,21 +41,22 @@ export interface ProxysqlServerOptions {
  * is removed.
  */
 export function buildProxysqlServerStatements(
-  { write, read }: DesiredBackends,
-  { term, port, maxConnections }: ProxysqlServerOptions,
+  backends: DesiredBackends,
+  options: ProxysqlServerOptions,
 ): string[] {
-  const rows = [
-    ...write.map(({ ip }) => ({ group: PROXYSQL_HOSTGROUPS.write, ip })),
-    ...read.map(({ ip }) => ({ group: PROXYSQL_HOSTGROUPS.read, ip })),
-  ];
-  const isNewest = `NOT EXISTS (SELECT 1 FROM mysql_servers WHERE CAST(comment AS INTEGER)>${term})`;
+  const { clusterId, term, port } = options;
+  const rows = listServerRows(backends, options);
+  const comment = quoted(`${term} ${clusterId}`);
+  // Terms are not comparable across cluster IDs, which change with a restore or a quorum recovery.
+  const newer = `(CAST(comment AS INTEGER)>${term} AND comment LIKE ${quoted(`% ${clusterId}`)})`;
+  const isNewest = `NOT EXISTS (SELECT 1 FROM mysql_servers WHERE ${newer})`;
   const added = rows.map(
-    ({ group, ip }) =>
+    ({ group, ip, limit }) =>
       "REPLACE INTO mysql_servers (hostgroup_id, hostname, port, use_ssl, max_connections, comment) " +
-      `SELECT ${group}, ${quoted(ip)}, ${port}, 1, ${maxConnections}, '${term}' WHERE ${isNewest}`,
+      `SELECT ${group}, ${quoted(ip)}, ${port}, 1, ${limit}, ${comment} WHERE ${isNewest}`,
   );
-  const older = `CAST(comment AS INTEGER)<=${term}`;
-  const isClosed = write.length === 0;
+  const older = `NOT ${newer}`;
+  const isClosed = backends.write.length === 0;
   const kept = [
     ...rows.map(({ group, ip }) => `(hostgroup_id=${group} AND hostname=${quoted(ip)})`),
     ...(isClosed ? [`hostgroup_id=${PROXYSQL_HOSTGROUPS.write}`] : []),

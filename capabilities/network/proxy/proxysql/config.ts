@@ -8,22 +8,16 @@ import {
   PROXY_PATHS,
   PROXY_PORTS,
 } from "../../../../api/wire/proxy";
-import {
-  DEFAULT_MAX_PROXY_CONNECTIONS,
-  isDualStackProxy,
-  computeProxyThreads,
-  type ProxySpec,
-} from "../kind";
+import { DEFAULT_MAX_PROXY_CONNECTIONS, computeProxyThreads, type ProxySpec } from "../kind";
 import { restrictTlsVersions, type TlsRules } from "../tlsRules";
 
 /** How long a client waits for a primary. */
 const PRIMARY_WAIT_MS = 10_000;
 /** Written when the container starts, and included by the configuration. */
 const CREDENTIALS_FILE = "credentials.cnf";
+const INTERFACES_FILE = "interfaces.cnf";
 
 export interface ProxysqlEnvironment {
-  /** The listen address, without a port. */
-  readonly listen: string;
   /** The directory for Unix sockets. */
   readonly run: string;
   /** ProxySQL's data directory. */
@@ -39,19 +33,33 @@ export const PROXYSQL_PATHS = {
   accounts: "/etc/porpoise/accounts",
 } as const;
 
-export function buildProxysqlPodEnvironment(proxy: ProxySpec, version = ""): ProxysqlEnvironment {
-  const usesIpv6 = isDualStackProxy(proxy) || proxy.service?.ipFamilies?.[0] === "IPv6";
-  const listen = usesIpv6 ? "[::]" : "0.0.0.0";
-  return { listen, version, run: PROXY_PATHS.run, data: PROXYSQL_PATHS.data };
+export function buildProxysqlPodEnvironment(version = ""): ProxysqlEnvironment {
+  return { version, run: PROXY_PATHS.run, data: PROXYSQL_PATHS.data };
+}
+
+/** Returns the defaults that `proxy.config` does not replace. ProxySQL rejects a repeated variable. */
+function buildDefaultVariables(proxy: ProxySpec, version: string): string[] {
+  const defaults = {
+    threads: computeProxyThreads(proxy.resources ?? {}),
+    default_authentication_plugin: "caching_sha2_password",
+    server_version: version,
+    // Some clients, such as PHP's, adopt the server's character set. ProxySQL would announce utf8mb3.
+    default_charset: "utf8mb4",
+    default_collation_connection: "utf8mb4_0900_ai_ci",
+    connect_timeout_server: 500,
+    connect_timeout_server_max: PRIMARY_WAIT_MS,
+    shun_recovery_time_sec: 1,
+    // The default of 10 would keep only three idle connections of a default pool, and reopen the rest constantly.
+    free_connections_pct: 50,
+  };
+  const custom = listCustomProxysqlVariables(proxy);
+  return Object.entries(defaults)
+    .filter(([name]) => !custom.includes(name))
+    .map(([name, value]) => `    ${name}=${JSON.stringify(value)}`);
 }
 
 /** Returns the lines that precede `proxy.config`. */
-function buildPreamble(
-  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, resources = {} }: ProxySpec,
-  environment: ProxysqlEnvironment,
-): string[] {
-  const { write, read, split, metrics } = PROXY_PORTS;
-  const interfaces = [write, read, split].map((port) => `${environment.listen}:${port}`);
+function buildPreamble(proxy: ProxySpec, environment: ProxysqlEnvironment): string[] {
   return [
     `datadir="${environment.data}"`,
     "",
@@ -62,29 +70,25 @@ function buildPreamble(
     // ProxySQL 3 also speaks the PostgreSQL protocol, by default on ports 6132 (admin) and 6133 of all addresses.
     `    pgsql_ifaces="${environment.run}/pgsql-admin.sock"`,
     "    restapi_enabled=true",
-    `    restapi_port=${metrics}`,
+    `    restapi_port=${PROXY_PORTS.metrics}`,
     "}",
     "",
     "pgsql_variables =",
     "{",
     `    interfaces="${environment.run}/pgsql.sock"`,
+    "    threads=1",
     "}",
     "",
     "mysql_variables =",
     "{",
-    `    interfaces="${interfaces.join(";")}"`,
-    `    threads=${computeProxyThreads(resources)}`,
-    `    max_connections=${maxConnections}`,
-    '    default_authentication_plugin="caching_sha2_password"',
-    `    server_version="${environment.version}"`,
+    `@include "${environment.run}/${INTERFACES_FILE}"`,
+    `    max_connections=${proxy.maxConnections ?? DEFAULT_MAX_PROXY_CONNECTIONS}`,
+    ...buildDefaultVariables(proxy, environment.version),
     "    have_ssl=true",
-    "    # A write whose answer was lost may have been committed: twice would be wrong.",
+    "    # A write whose answer was lost may have been committed, so it must not be repeated.",
     "    query_retries_on_failure=0",
     "    set_query_lock_on_hostgroup=1",
-    "    connect_timeout_server=500",
-    `    connect_timeout_server_max=${PRIMARY_WAIT_MS}`,
-    "    shun_recovery_time_sec=1",
-    "    # The agents say who leads, and who may be read.",
+    "    # The agents report the primary and the readable replicas.",
     "    monitor_enabled=false",
     "    # spec.proxy.config",
   ];
@@ -98,11 +102,21 @@ const QUERY_RULES: readonly (readonly [port: number, digest: string, hostgroup: 
   [PROXY_PORTS.split, "^SELECT", 1],
 ];
 
+/**
+ * ProxySQL ties a session to one MySQL connection after a statement that contains "@". Many drivers read
+ * system variables when they connect, so their idle sessions would use up the pool. This rule exempts a single
+ * SELECT without user variables.
+ */
+const SYSTEM_VARIABLE_RULE = 'match_digest="^ ?SELECT[^@;]*+(@@[^@;]++)++;?$" multiplex=2 apply=0';
+
 function buildQueryRules(): string[] {
-  const lines = QUERY_RULES.map(([port, digest, hostgroup], at) => {
-    const match = `proxy_port=${port} match_digest="${digest}"`;
-    return `    { rule_id=${at + 1} active=1 ${match} destination_hostgroup=${hostgroup} apply=1 }`;
-  });
+  const routing = QUERY_RULES.map(
+    ([port, digest, hostgroup]) =>
+      `proxy_port=${port} match_digest="${digest}" destination_hostgroup=${hostgroup} apply=1`,
+  );
+  const lines = [SYSTEM_VARIABLE_RULE, ...routing].map(
+    (rule, at) => `    { rule_id=${at + 1} active=1 ${rule} }`,
+  );
   return ["}", "", "mysql_query_rules =", "(", lines.join(",\n"), ")", ""];
 }
 
@@ -138,6 +152,21 @@ function generateCredentials(run: string): string {
   return `{ [ -s ${run}/${CREDENTIALS_FILE} ] || (${commands.join(" && ")}); }`;
 }
 
+const WILDCARD_ADDRESSES = { ipv4: "0.0.0.0", ipv6: "[::]" };
+
+/**
+ * A shell command that chooses the listen addresses from the pod's IPs. ProxySQL's IPv6 sockets do not accept
+ * IPv4 clients, and a node without IPv6 cannot open them.
+ */
+function writeInterfaces(run: string, { ipv4, ipv6 }: typeof WILDCARD_ADDRESSES): string {
+  const ports = [PROXY_PORTS.write, PROXY_PORTS.read, PROXY_PORTS.split];
+  const print = (...addresses: string[]): string => {
+    const interfaces = addresses.flatMap((address) => ports.map((port) => `${address}:${port}`));
+    return `echo 'interfaces="${interfaces.join(";")}"'`;
+  };
+  return `case "$POD_IPS" in *:*) ${print(ipv4, ipv6)};; *) ${print(ipv4)};; esac > ${run}/${INTERFACES_FILE}`;
+}
+
 /**
  * Links the certificate files under the names that ProxySQL expects. The data directory is kept, so ProxySQL
  * accepts logins immediately after a container restart.
@@ -146,16 +175,20 @@ export const buildProxysqlStartScript = (
   file: string,
   { run, data, tls }: Readonly<Record<"run" | "data" | "tls", string>>,
   { minVersion }: TlsRules,
+  listen = WILDCARD_ADDRESSES,
 ): string =>
   [
     `mkdir -p ${data}`,
     generateCredentials(run),
+    writeInterfaces(run, listen),
     ...restrictTlsVersions(run, minVersion),
     `ln -sf ${tls}/ca.crt ${data}/proxysql-ca.pem`,
     `ln -sf ${tls}/tls.crt ${data}/proxysql-cert.pem`,
     `ln -sf ${tls}/tls.key ${data}/proxysql-key.pem`,
+    // ProxySQL would parse the system's CA bundle for every connection to MySQL, although it never uses it.
+    "export SSL_CERT_FILE=/dev/null",
     // Without --no-version-check, ProxySQL contacts its vendor to look for updates.
-    `exec proxysql -f --no-version-check -c ${file} -D ${data}`,
+    `exec proxysql -f --idle-threads --no-version-check -c ${file} -D ${data}`,
   ].join(" && ");
 
 /** Returns undefined if ProxySQL exited for a reason other than a syntax error. */
@@ -164,7 +197,7 @@ export function parseProxysqlConfigError(output: string, proxy: ProxySpec): stri
   if (!found) return undefined;
   const [, at = "", message = ""] = found;
   const userLines = splitUserConfig(proxy);
-  const line = Number(at) - buildPreamble(proxy, buildProxysqlPodEnvironment(proxy)).length;
+  const line = Number(at) - buildPreamble(proxy, buildProxysqlPodEnvironment()).length;
   const isUserLine = line >= 1 && line <= userLines.length;
   return isUserLine
     ? `line ${line} of spec.proxy.config, "${userLines[line - 1]?.trim()}": ${message}`

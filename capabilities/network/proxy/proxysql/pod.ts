@@ -4,7 +4,7 @@ import { resourceNames } from "../../../../api/kinds/names";
 import type { InstallationImages } from "../../../../api/mysql/images";
 import { getMysqlSeriesName } from "../../../../api/mysql/versions";
 import { PROXY_ACCOUNTS_FILE, PROXY_PATHS, PROXY_PORTS } from "../../../../api/wire/proxy";
-import type { ThirdPartyContainerDefinition } from "../../../core/cluster/pods/pod";
+import { buildDownwardApiEnvVar, type ThirdPartyContainerDefinition } from "../../../core/cluster/pods/pod";
 import {
   buildAnnotationVolumeItem,
   mountReadOnly,
@@ -37,7 +37,7 @@ export const proxysqlKind: ProxyKind = {
   buildConfigFiles: ({ cluster, proxy }) => ({
     [ANNOTATION.proxy]: buildProxysqlConfig(
       proxy,
-      buildProxysqlPodEnvironment(proxy, `${getMysqlSeriesName(cluster.spec.version)}.0`),
+      buildProxysqlPodEnvironment(`${getMysqlSeriesName(cluster.spec.version)}.0`),
     ),
   }),
   buildSidecarSettings: ({ cluster, proxy }) => ({
@@ -66,6 +66,7 @@ function buildProxysqlContainer(
 ): ThirdPartyContainerDefinition {
   const { name: clusterName } = cluster.metadata;
   const { write, read, split, metrics, guide } = PROXY_PORTS;
+  const options = buildProxyContainerOptions(proxy);
   const items = [
     buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.proxy),
     buildAnnotationVolumeItem("guide.json", ANNOTATION.job),
@@ -82,7 +83,8 @@ function buildProxysqlContainer(
         getClusterTlsRules(cluster.spec),
       ),
     ],
-    ...buildProxyContainerOptions(proxy),
+    ...options,
+    env: [buildDownwardApiEnvVar("POD_IPS", "status.podIPs"), ...(options.env ?? [])],
     ports: [
       buildTcpContainerPort("mysql", write),
       buildTcpContainerPort("reads", read),

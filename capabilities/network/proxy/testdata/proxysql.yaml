@@ -54,23 +54,27 @@ spec:
           pgsql_variables =
           {
               interfaces="/run/porpoise/pgsql.sock"
+              threads=1
           }
 
           mysql_variables =
           {
-              interfaces="0.0.0.0:3306;0.0.0.0:3307;0.0.0.0:3308"
-              threads=2
+          @include "/run/porpoise/interfaces.cnf"
               max_connections=4000
+              threads=2
               default_authentication_plugin="caching_sha2_password"
               server_version="9.7.0"
-              have_ssl=true
-              # A write whose answer was lost may have been committed: twice would be wrong.
-              query_retries_on_failure=0
-              set_query_lock_on_hostgroup=1
+              default_charset="utf8mb4"
+              default_collation_connection="utf8mb4_0900_ai_ci"
               connect_timeout_server=500
               connect_timeout_server_max=10000
               shun_recovery_time_sec=1
-              # The agents say who leads, and who may be read.
+              free_connections_pct=50
+              have_ssl=true
+              # A write whose answer was lost may have been committed, so it must not be repeated.
+              query_retries_on_failure=0
+              set_query_lock_on_hostgroup=1
+              # The agents report the primary and the readable replicas.
               monitor_enabled=false
               # spec.proxy.config
           default_query_timeout=3600000
@@ -78,10 +82,11 @@ spec:
 
           mysql_query_rules =
           (
-              { rule_id=1 active=1 proxy_port=3307 match_digest="." destination_hostgroup=1 apply=1 },
-              { rule_id=2 active=1 proxy_port=3308 match_digest="^SELECT.*(FOR UPDATE|FOR SHARE|LOCK IN SHARE MODE)" destination_hostgroup=0 apply=1 },
-              { rule_id=3 active=1 proxy_port=3308 match_digest="^SELECT.*_LOCK" destination_hostgroup=0 apply=1 },
-              { rule_id=4 active=1 proxy_port=3308 match_digest="^SELECT" destination_hostgroup=1 apply=1 }
+              { rule_id=1 active=1 match_digest="^ ?SELECT[^@;]*+(@@[^@;]++)++;?$" multiplex=2 apply=0 },
+              { rule_id=2 active=1 proxy_port=3307 match_digest="." destination_hostgroup=1 apply=1 },
+              { rule_id=3 active=1 proxy_port=3308 match_digest="^SELECT.*(FOR UPDATE|FOR SHARE|LOCK IN SHARE MODE)" destination_hostgroup=0 apply=1 },
+              { rule_id=4 active=1 proxy_port=3308 match_digest="^SELECT.*_LOCK" destination_hostgroup=0 apply=1 },
+              { rule_id=5 active=1 proxy_port=3308 match_digest="^SELECT" destination_hostgroup=1 apply=1 }
           )
         prometheus.io/scrape: 'true'
         prometheus.io/port: '8405'
@@ -122,8 +127,13 @@ spec:
           command:
             - sh
             - '-c'
-            - mkdir -p /run/porpoise/proxysql && { [ -s /run/porpoise/credentials.cnf ] || (umask 027 && admin=$(od -An -v -N24 -tx1 /dev/urandom | tr -dc 0-9a-f) && [ ${#admin} = 48 ] && stats=$(od -An -v -N24 -tx1 /dev/urandom | tr -dc 0-9a-f) && [ ${#stats} = 48 ] && printf %s $admin > /run/porpoise/admin-password && printf 'admin_credentials="porpoise:%s"\nstats_credentials="stats:%s"\n' $admin $stats > /run/porpoise/credentials.cnf); } && printf 'openssl_conf=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=versions\n[versions]\nProtocol=-ALL,TLSv1.2,TLSv1.3\n' > /run/porpoise/openssl.cnf && export OPENSSL_CONF=/run/porpoise/openssl.cnf && ln -sf /etc/porpoise/tls/ca.crt /run/porpoise/proxysql/proxysql-ca.pem && ln -sf /etc/porpoise/tls/tls.crt /run/porpoise/proxysql/proxysql-cert.pem && ln -sf /etc/porpoise/tls/tls.key /run/porpoise/proxysql/proxysql-key.pem && exec proxysql -f --no-version-check -c /etc/porpoise/proxy/proxysql.cnf -D /run/porpoise/proxysql
+            - mkdir -p /run/porpoise/proxysql && { [ -s /run/porpoise/credentials.cnf ] || (umask 027 && admin=$(od -An -v -N24 -tx1 /dev/urandom | tr -dc 0-9a-f) && [ ${#admin} = 48 ] && stats=$(od -An -v -N24 -tx1 /dev/urandom | tr -dc 0-9a-f) && [ ${#stats} = 48 ] && printf %s $admin > /run/porpoise/admin-password && printf 'admin_credentials="porpoise:%s"\nstats_credentials="stats:%s"\n' $admin $stats > /run/porpoise/credentials.cnf); } && case "$POD_IPS" in *:*) echo 'interfaces="0.0.0.0:3306;0.0.0.0:3307;0.0.0.0:3308;[::]:3306;[::]:3307;[::]:3308"';; *) echo 'interfaces="0.0.0.0:3306;0.0.0.0:3307;0.0.0.0:3308"';; esac > /run/porpoise/interfaces.cnf && printf 'openssl_conf=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=versions\n[versions]\nProtocol=-ALL,TLSv1.2,TLSv1.3\n' > /run/porpoise/openssl.cnf && export OPENSSL_CONF=/run/porpoise/openssl.cnf && ln -sf /etc/porpoise/tls/ca.crt /run/porpoise/proxysql/proxysql-ca.pem && ln -sf /etc/porpoise/tls/tls.crt /run/porpoise/proxysql/proxysql-cert.pem && ln -sf /etc/porpoise/tls/tls.key /run/porpoise/proxysql/proxysql-key.pem && export SSL_CERT_FILE=/dev/null && exec proxysql -f --idle-threads --no-version-check -c /etc/porpoise/proxy/proxysql.cnf -D /run/porpoise/proxysql
           env:
+            - name: POD_IPS
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: status.podIPs
             - name: POD_IP
               valueFrom:
                 fieldRef:

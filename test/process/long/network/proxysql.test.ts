@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { buildProxyPoolIntent } from "../../../../api/plan/proxyPool";
 import { PROXY_PORTS, type ProxyAccount } from "../../../../api/wire/proxy";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
@@ -50,6 +51,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
     await bundlePodPrograms();
     started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
     cluster = await startProxyTestCluster(64);
+    await cluster.putIntent(buildProxyPoolIntent({ proxy: { type: "proxysql" } }));
     pod = await startProxysqlPod(started, cluster, { host: "127.0.64.100" });
     await pod.writeAccounts([APP]);
   }, PROXY_TEST_TIMEOUT_MS);
@@ -117,17 +119,29 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   test(
     "causes no errors for clients that are between statements during a switchover",
     async () => {
+      // By default, a session that has generated an ID keeps its MySQL connection, and ends with it.
+      const proxy = { config: "auto_increment_delay_multiplex=0" };
+      const releasing = await startProxysqlPod(started, cluster, { host: "127.0.64.101", proxy });
+      await releasing.writeAccounts([APP]);
+      await waitForProxysqlReady(releasing);
       for (let round = 0; round < ROUNDS; round += 1) {
         primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
         const { term } = await primary.status();
-        const writers = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
+        const writers = new ReconnectingWriters(async () => ({
+          host: releasing.host,
+          port: PROXY_PORTS.write,
+        }));
+        const pinned = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
         await writers.waitForFirstCommits();
         const answer = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
         expect(answer.status).toBe(200);
         await waitForNextPrimary(cluster, term);
         await writers.waitForCommits(20);
         const found = await writers.stop();
-        console.log("switchover through ProxySQL", found);
+        await pinned.waitForCommits(20);
+        const foundPinned = await pinned.stop();
+        console.log("switchover through ProxySQL", found, foundPinned);
+        expect(foundPinned.misled).toBe(0);
         expect(found).toMatchObject({ misled: 0, errors: {} });
       }
     },
