@@ -8,7 +8,6 @@
  *
  * Writes topologies-failover.json and topologies-cost.json to out/ and docs/figures.
  */
-import { MYSQL_PORT } from "../../api/wire/agent";
 import { ensureInstalledInSandbox } from "../kit/cluster/install";
 import {
   describeCurrentCommit,
@@ -93,8 +92,14 @@ async function measureLoad(
   const loader = new WriteLoadProcess();
   try {
     for (const [round, variant] of scheduleRounds(rounds)) {
-      const { target } = (await clusters.applyVariant(variant)).subject;
-      const found = await loader.load({ ...target, port: MYSQL_PORT, writers: WRITERS, warmMs: 1_000, ms });
+      const { subject, clients } = await clusters.applyVariant(variant);
+      const found = await loader.load({
+        ...subject.target,
+        port: clients.port,
+        writers: WRITERS,
+        warmMs: 1_000,
+        ms,
+      });
       printProgressLine(`round ${round + 1}: ${variant}: ${found.perSecond} commits per second`);
       appendValue(perSecond, variant, found.perSecond);
       await sleep(1_500);

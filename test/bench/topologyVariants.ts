@@ -3,6 +3,7 @@
  * variants, and a second cluster runs the Group Replication variants.
  */
 import { resourceNames } from "../../api/kinds/names";
+import { PROXY_PORTS } from "../../api/wire/proxy";
 import { kubectl } from "../../sandbox/kube";
 import { applyCluster } from "../kit/cluster/create";
 import { waitForHealthyCluster, readCluster, type ClusterRef } from "../kit/cluster/read";
@@ -33,13 +34,13 @@ export interface ClusterWithClients {
   readonly clients: FailoverTrialClients;
 }
 
-const attachClients = (subject: PorpoiseTrialCluster): ClusterWithClients => ({
+const attachClients = (subject: PorpoiseTrialCluster, port?: number): ClusterWithClients => ({
   subject,
-  clients: new FailoverTrialClients(subject.target),
+  clients: new FailoverTrialClients(subject.target, port),
 });
 
 export class TopologyVariantClusters {
-  private proxied: ClusterWithClients | undefined;
+  private readonly proxiedByPort: Record<number, ClusterWithClients> = {};
 
   private constructor(
     private readonly direct: ClusterWithClients,
@@ -68,13 +69,17 @@ export class TopologyVariantClusters {
     await waitForFaultToleranceReason(ref, spec.topology === "async" ? "LossyAsync" : "AsExpected");
     if (!("proxy" in spec)) return cluster;
     await waitForProxyRollout(ref);
-    return (this.proxied ??= attachClients(await cluster.subject.withService(resourceNames.proxy(ref.name))));
+    // HAProxy serves all other ports of a Router pod.
+    const port = spec.proxy.type === "router" ? PROXY_PORTS.split : PROXY_PORTS.write;
+    const service = resourceNames.proxy(ref.name);
+    return (this.proxiedByPort[port] ??= attachClients(await cluster.subject.withService(service), port));
   }
 
   async remove(): Promise<void> {
-    const { direct, group, proxied } = this;
-    await Promise.all([direct, group, proxied].map(async (cluster) => cluster?.clients.end()));
-    proxied?.subject.close();
+    const { direct, group } = this;
+    const proxied = Object.values(this.proxiedByPort);
+    await Promise.all([direct, group, ...proxied].map((cluster) => cluster.clients.end()));
+    for (const { subject } of proxied) subject.close();
     await Promise.all([direct.subject.remove(), group.subject.remove()]);
   }
 }

@@ -46,7 +46,10 @@ export class FailoverTrialClients {
   private readonly child: ChildProcess;
 
   /** Starts the client process, which stays idle until the first run. */
-  constructor(target: ClientConnectionOptions) {
+  constructor(
+    target: ClientConnectionOptions,
+    readonly port: number = MYSQL_PORT,
+  ) {
     const { host, ...access } = target;
     const idle: WriterAssignment = { run: "rest", writers: 0, log: "/dev/null" };
     const settings: WriterProcessSettings = {
@@ -54,7 +57,7 @@ export class FailoverTrialClients {
       ...access,
       ...idle,
       hosts: [host],
-      port: MYSQL_PORT,
+      port,
       curves: process.env["CURVES"] || TLS_CURVES,
       logsConnections: true,
       maxMs: DAY_MS,
