@@ -19,6 +19,9 @@ export const PROXY_PORTS = {
   metrics: 8405,
   /** The loopback port on which the sidecar answers MySQL Router's metadata queries. */
   asked: 8406,
+  /** As `write` and `read`, on loopback. MySQL Router uses these, so it takes no connections from clients. */
+  routerWrite: 8407,
+  routerRead: 8408,
 } as const;
 
 type ProxyType = NonNullable<NonNullable<MySQLClusterSpec["proxy"]>["type"]>;

@@ -56,10 +56,14 @@ const readServerUuid = async (instance: LoopbackInstance): Promise<string> =>
 /** Waits until new connections to the read port reach only replicas, and `count` different ones. */
 export async function waitForReplicaRouting(host: string, count: number): Promise<void> {
   await waitUntil(`${count} replicas are read`, async () => {
-    const all = await Promise.all([1, 2, 3, 4].map(() => connectToProxyPort(host, "read")));
-    const found = await Promise.all(all.map((one) => queryBackendIdentity(one, "read"))).finally(() =>
-      all.forEach((one) => one.destroy()),
+    const attempts = await Promise.allSettled([1, 2, 3, 4].map(() => connectToProxyPort(host, "read")));
+    const identities = attempts.map((one) =>
+      one.status === "fulfilled" ? queryBackendIdentity(one.value, "read") : Promise.reject(one.reason),
     );
+    // A connection that stayed open after another had failed would steer all later ones to the other replica.
+    const found = await Promise.all(identities).finally(() => {
+      for (const one of attempts) if (one.status === "fulfilled") one.value.destroy();
+    });
     return found.every(({ isReplica }) => isReplica) && new Set(found.map(({ uuid }) => uuid)).size === count;
   });
 }

@@ -60,7 +60,7 @@ export async function startProxyPod(
     listen: { host, port: PROXY_PORTS.guide },
     ...(proxy.type === "router" && { router: buildRouterListenerAddresses(host) }),
   };
-  await writeFile(file, buildHaproxyConfig(proxy, { listen: [host], run: folder }));
+  await writeFile(file, buildHaproxyConfig(proxy, { listen: [host], loopback: host, run: folder }));
   await writeFile(guideFile, JSON.stringify(config));
   const tls = join(cluster.directory ?? "", "tls");
   const router =

@@ -13,8 +13,8 @@ import { MYSQL_ROUTER_PACKAGES } from "./packages";
 /** Builds the sidecar's MySQL Router configuration for a pod at `host`. */
 export const buildRouterListenerAddresses = (host: string): RouterMetadataConfig => ({
   asked: `${host}:${PROXY_PORTS.asked}`,
-  write: `${host}:${PROXY_PORTS.write}`,
-  read: `${host}:${PROXY_PORTS.read}`,
+  write: `${host}:${PROXY_PORTS.routerWrite}`,
+  read: `${host}:${PROXY_PORTS.routerRead}`,
 });
 
 export interface MysqlRouterProcessOptions {

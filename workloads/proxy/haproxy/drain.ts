@@ -17,7 +17,7 @@ export interface HaproxySession {
 
 /** Returns the client sessions in the output of `show sess`. */
 export function parseHaproxySessions(text: string): readonly HaproxySession[] {
-  return [...text.matchAll(/^(0x[0-9a-f]+): .*\bfe=(?:writes|reads)\b.*?\bcalls=(\w+)/gm)].map(
+  return [...text.matchAll(/^(0x[0-9a-f]+): .*\bfe=(?:router_)?(?:writes|reads)\b.*?\bcalls=(\w+)/gm)].map(
     ([, id = "", calls = ""]) => ({ id, calls }),
   );
 }

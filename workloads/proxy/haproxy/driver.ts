@@ -9,12 +9,15 @@ import { drainHaproxy } from "./drain";
 import { startPlaceholderServer } from "./waitingRoom";
 
 export function createHaproxyDriver(config: HaproxySidecarConfig, log: ProxyLogger): ProxyDriver {
-  if (config.router) startRouterMetadataServer(config.router);
+  let routerRefreshes = 0;
+  if (config.router) startRouterMetadataServer(config.router, () => (routerRefreshes += 1));
   const sync = new HaproxyBackendSync({ config, log });
   startPlaceholderServer(config.run, () => sync.resync());
   return {
     setBackends: (wanted) => sync.set(wanted),
-    isUp: () => sync.isUp(),
+    // Router listens before it has metadata, and rejects clients with error 2003 until then. Its second
+    // refresh proves that it has applied the first.
+    isUp: () => sync.isUp() && (!config.router || routerRefreshes >= 2),
     drain: () => drainHaproxy({ run: config.run, log }),
   };
 }

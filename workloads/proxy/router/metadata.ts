@@ -29,6 +29,9 @@ const listMembers = ({ asked, write, read }: RouterMetadataConfig): readonly Mem
 
 type Answer = (members: readonly Member[]) => RouterMetadataRows;
 
+/** Router sends this query in each refresh of its metadata. */
+export const MEMBER_ROLES_QUERY = /^\s*select member_id\b/i;
+
 /** The first matching pattern applies. Columns are in the order in which Router selects them. */
 const ANSWERS: readonly (readonly [asked: RegExp, answer: Answer])[] = [
   // From schema version 2.3, Router would also query routing guidelines.
@@ -45,7 +48,7 @@ const ANSWERS: readonly (readonly [asked: RegExp, answer: Answer])[] = [
   [/^select member_state\b/, () => [["ONLINE"]]],
   [/^select sum\(/, (members) => [[String(members.length), "0", String(members.length)]]],
   [
-    /^select member_id\b/,
+    MEMBER_ROLES_QUERY,
     (members) =>
       members.map(({ id, address, role }) => [
         id,

@@ -17,8 +17,8 @@ import {
   type ProxySpec,
 } from "../kind";
 
-/** Reserved for health checks and metrics. */
-const RESERVED_CONNECTIONS = 50;
+/** File descriptors for listeners, threads, health checks and metrics. */
+const RESERVED_DESCRIPTORS = 1_000;
 
 /** How long a client waits for a primary. */
 const PRIMARY_WAIT_MS = 10_000;
@@ -31,6 +31,8 @@ const CONNECT_TIMEOUT_MS = 250;
 export interface HaproxyEnvironment {
   /** Listen addresses in HAProxy syntax, without ports. */
   readonly listen: readonly string[];
+  /** The address of the ports that only MySQL Router uses. Defaults to 127.0.0.1. */
+  readonly loopback?: string;
   /** The directory for Unix sockets. */
   readonly run: string;
 }
@@ -56,14 +58,17 @@ export function buildHaproxyCheckOptions({ check = {} }: ProxySpec): string {
 
 /** Returns the lines that precede `proxy.config`. */
 function buildPreamble(
-  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, resources = {} }: ProxySpec,
+  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, resources = {}, type }: ProxySpec,
   run: string,
 ): string[] {
+  const frontends = type === "router" ? 4 : 2;
   return [
     "global",
     "    log stdout format raw local0 notice",
     `    stats socket ${run}/${PROXY_ADMIN_SOCKET} mode 660 level admin`,
-    `    maxconn ${maxConnections + RESERVED_CONNECTIONS}`,
+    // Every frontend can be full at once, with two descriptors per connection. Unlike a global `maxconn`, this
+    // setting lets HAProxy start in a container that is allowed fewer descriptors.
+    `    fd-hard-limit ${2 * frontends * maxConnections + RESERVED_DESCRIPTORS}`,
     // By default, HAProxy would start a thread for every core of the node.
     `    nbthread ${computeProxyThreads(resources)}`,
     "",
@@ -87,20 +92,27 @@ function buildPreamble(
 }
 
 function buildFrontends(
-  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS }: ProxySpec,
+  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, type }: ProxySpec,
   listen: readonly string[],
+  loopback = "127.0.0.1",
 ): string[] {
   const buildFrontend = (name: string, backend: string, lines: readonly string[]): string[] => [
     ...["", `frontend ${name} from porpoise`, "    mode tcp", `    maxconn ${maxConnections}`],
     ...[...lines, `    default_backend ${backend}`],
   ];
-  const { write, announced, read } = PROXY_PORTS;
+  const { write, announced, read, routerWrite, routerRead } = PROXY_PORTS;
   return [
     ...buildFrontend("writes", "write", [
       ...buildBindLines(listen, write),
       ...buildBindLines(listen, announced, " accept-proxy"),
     ]),
     ...buildFrontend("reads", "read", buildBindLines(listen, read)),
+    ...(type === "router"
+      ? [
+          ...buildFrontend("router_writes", "write", buildBindLines([loopback], routerWrite)),
+          ...buildFrontend("router_reads", "read", buildBindLines([loopback], routerRead)),
+        ]
+      : []),
   ];
 }
 
@@ -136,7 +148,7 @@ export function buildHaproxyConfig(
   const lines = [
     ...buildPreamble(proxy, environment.run),
     ...splitUserConfig(config),
-    ...buildFrontends(proxy, listen),
+    ...buildFrontends(proxy, listen, environment.loopback),
   ];
   return [...lines, ...buildBackends(environment.run), ...buildMetricsFrontend(listen), ""].join("\n");
 }

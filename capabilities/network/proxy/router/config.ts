@@ -25,8 +25,8 @@ export const ROUTER_PATHS = { run: `${PROXY_PATHS.run}/router`, tls: "/etc/porpo
 /** The loopback addresses that the sidecar needs to answer Router's metadata queries. */
 export const ROUTER_SIDECAR_CONFIG: RouterMetadataConfig = {
   asked: `127.0.0.1:${PROXY_PORTS.asked}`,
-  write: `127.0.0.1:${PROXY_PORTS.write}`,
-  read: `127.0.0.1:${PROXY_PORTS.read}`,
+  write: `127.0.0.1:${PROXY_PORTS.routerWrite}`,
+  read: `127.0.0.1:${PROXY_PORTS.routerRead}`,
 };
 
 /** Returns the lines that precede `proxy.config`. */

@@ -43,7 +43,7 @@ spec:
           global
               log stdout format raw local0 notice
               stats socket /run/porpoise/proxy.sock mode 660 level admin
-              maxconn 4050
+              fd-hard-limit 17000
               nbthread 2
 
           defaults porpoise

@@ -38,12 +38,12 @@ spec:
         app.kubernetes.io/managed-by: porpoise
         porpoise.dev/cluster: shop
       annotations:
-        porpoise.dev/job: '{"clusterId":"0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10","hosts":["shop-instances.retail.svc"],"healthPort":8080,"mysqlPort":3306,"proxy":"haproxy","run":"/run/porpoise","check":"check port 8080 inter 1000ms fall 3 rise 2 on-marked-down shutdown-sessions","router":{"asked":"127.0.0.1:8406","write":"127.0.0.1:3306","read":"127.0.0.1:3307"},"listen":{"port":8404}}'
+        porpoise.dev/job: '{"clusterId":"0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10","hosts":["shop-instances.retail.svc"],"healthPort":8080,"mysqlPort":3306,"proxy":"haproxy","run":"/run/porpoise","check":"check port 8080 inter 1000ms fall 3 rise 2 on-marked-down shutdown-sessions","router":{"asked":"127.0.0.1:8406","write":"127.0.0.1:8407","read":"127.0.0.1:8408"},"listen":{"port":8404}}'
         porpoise.dev/proxy: |
           global
               log stdout format raw local0 notice
               stats socket /run/porpoise/proxy.sock mode 660 level admin
-              maxconn 4050
+              fd-hard-limit 33000
               nbthread 2
 
           defaults porpoise
@@ -77,6 +77,18 @@ spec:
               maxconn 4000
               bind "${POD_IP}:3307"
               bind 127.0.0.1:3307
+              default_backend read
+
+          frontend router_writes from porpoise
+              mode tcp
+              maxconn 4000
+              bind 127.0.0.1:8407
+              default_backend write
+
+          frontend router_reads from porpoise
+              mode tcp
+              maxconn 4000
+              bind 127.0.0.1:8408
               default_backend read
 
           frontend entrance from porpoise

@@ -44,7 +44,7 @@ spec:
           global
               log stdout format raw local0 notice
               stats socket /run/porpoise/proxy.sock mode 660 level admin
-              maxconn 250
+              fd-hard-limit 1800
               nbthread 1
 
           defaults porpoise

@@ -5,17 +5,22 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Connection, ResultSetHeader } from "mysql2/promise";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { createConnection, type Connection, type ResultSetHeader } from "mysql2/promise";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
+import { runWriteLoad } from "../../../bench/cost/load";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
-import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  type LoopbackCluster,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
 import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../../kit/proxy/processes";
 import { waitUntil } from "../../../kit/waits";
 import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from "../../proxyBackend";
-import { listProxyPortNames } from "../../proxyClients";
+import { connectToProxyPort, listProxyPortNames } from "../../proxyClients";
 import { ReconnectingWriters, type ClientEndpoint } from "../../reconnectingWriters";
 import {
   expectProxyClientsFailOver,
@@ -83,6 +88,70 @@ test("Router provides read-your-writes consistency on port 3308", async () => {
     expect(await queryValue(connection, `SELECT COUNT(*) FROM knocks WHERE id = ${insertId}`)).toBe(1);
   }
   connection.destroy();
+});
+
+test("port 3308 has the documented restrictions", async () => {
+  const connection = await split();
+  onTestFinished(() => connection.destroy());
+  await connection.query("INSERT INTO knocks VALUES (), ()");
+  expect.soft(await queryValue(connection, "SELECT ROW_COUNT()")).not.toBe(2);
+  const lastRow = "SELECT COUNT(*) FROM knocks WHERE id = LAST_INSERT_ID()";
+  await expect.soft(connection.query(lastRow)).rejects.toMatchObject({ errno: 3566 });
+  await expect.soft(connection.query("SHOW PROCESSLIST")).rejects.toMatchObject({ errno: 4501 });
+  await connection.query("START TRANSACTION");
+  await connection.query("INSERT INTO knocks VALUES (), ()");
+  expect.soft(await queryValue(connection, "SELECT ROW_COUNT()")).toBe(2);
+  expect.soft(await queryValue(connection, lastRow)).toBe(1);
+});
+
+test("a new password ends idle connections on port 3308, but not on port 3306", async () => {
+  const replicate = async (sql: string): Promise<void> => {
+    await primary.sql(sql);
+    const [row] = await primary.sql("SELECT @@global.gtid_executed gtids");
+    for (const one of cluster.instances)
+      await one.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${String(row?.["gtids"])}', 30)`);
+  };
+  const logIn = async (port: number): Promise<Connection> => {
+    const connection = await createConnection({
+      ...proxyAddress(PROXY_PORTS.split),
+      port,
+      user: "rotated",
+      password: "first",
+    });
+    onTestFinished(() => connection.destroy());
+    return connection.on("error", () => undefined);
+  };
+  await replicate("CREATE USER rotated IDENTIFIED BY 'first'");
+  const [direct, shared] = [await logIn(PROXY_PORTS.write), await logIn(PROXY_PORTS.split)];
+  await replicate("ALTER USER rotated IDENTIFIED BY 'second'");
+  await expect(shared.query("SELECT 1")).rejects.toMatchObject({ errno: 1045 });
+  expect(await queryValue(direct, "SELECT 1")).toBe(1);
+});
+
+test("maxConnections applies separately to ports 3306, 3307 and 3308", async () => {
+  // More than HAProxy's reserve for health checks, which could hide a shared limit.
+  const maxConnections = 60;
+  const host = "127.0.63.101";
+  await waitForProxyReady(
+    await startProxyPod(started, cluster, { host, proxy: { type: "router", maxConnections } }),
+  );
+  // A ready pod must accept its first client immediately.
+  for (const portName of ["split", "write", "read"] as const)
+    for (let count = 0; count < maxConnections; count += 1) {
+      const connection = await connectToProxyPort(host, portName).catch((cause: unknown) => {
+        throw new Error(`connection ${count + 1} to the ${portName} port failed`, { cause });
+      });
+      onTestFinished(() => connection.destroy());
+      await connection.query("START TRANSACTION");
+    }
+  await expect(connectToProxyPort(host, "split")).rejects.toMatchObject({ errno: 1040 });
+});
+
+test("the benchmark's write load runs through port 3308", async () => {
+  const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
+  const login = { user, password, database, ca: cluster.authority.certificate };
+  const load = { host: pod.host, port: PROXY_PORTS.split, writers: 8, warmMs: 0, ms: 500 };
+  expect((await runWriteLoad({ ...login, ...load })).perSecond).toBeGreaterThan(0);
 });
 
 test("restarting Router or its sidecar does not affect connections on port 3306", async () => {
