@@ -7,6 +7,7 @@ export interface GroupMemberRow {
   readonly host: string;
   readonly state: string;
   readonly isPrimary: boolean;
+  readonly version?: string;
 }
 
 export interface GroupView {

@@ -13,6 +13,7 @@ import { runUnloggedOnFencedServer } from "../mysqld/unlogged";
 import { MysqldUsageSampler } from "../replication/usageSampler";
 import { ManagedMysqld } from "../replication/managedMysqld";
 import { updateReplicationLag, UNKNOWN_REPLICATION_LAG } from "../replication/lag";
+import { waitForRunningStatements } from "../replication/actions/quiesce";
 import { stopRemoteChannelForSwitchover } from "../replication/actions/remoteCluster";
 import { loadSiteDemotion, readSiteWriterRows, isReadOnlyBySiteRole } from "../site/rows";
 import { MYSQLD_RESTART_EXIT_CODE } from "../supervisor/protocol";
@@ -52,8 +53,8 @@ const QUERY_TIMEOUT_MS = 2_000;
 const START_TIMEOUT_MS = 90_000;
 /** Leaving a group usually takes three seconds, but half a minute if it waits for failed members. */
 const STOP_TIMEOUT_MS = 5_000;
-/** The time that running transactions get to finish during a switchover. */
-const SWITCHOVER_GRACE_SECONDS = 5;
+/** The time that the agent's own transactions get to finish during a switchover. */
+const SWITCHOVER_GRACE_SECONDS = 1;
 const SWITCHOVER_TIMEOUT_MS = 15_000;
 /** This timeout is short because the member must keep reporting to its peers. */
 const LEADER_ROW_TIMEOUT_MS = 500;
@@ -364,13 +365,15 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async holdClients(): Promise<void> {
-    await this.options.holdClients?.();
+    await waitForRunningStatements({ server: this.server, check: () => undefined }).catch(() => undefined);
   }
 
   async switchPrimary(uuid: string): Promise<void> {
     this.tableScanner.postpone();
     await this.leaveSite();
     try {
+      // MySQL would wait for every open transaction, and meanwhile fail all other statements with error 4094.
+      await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyMs);
       await this.server
         .session("group")
         .query(buildSetPrimarySql(uuid, SWITCHOVER_GRACE_SECONDS), SWITCHOVER_TIMEOUT_MS);

@@ -64,11 +64,12 @@ export const parseLeaderRow = ([row]: readonly SqlRow[] = []): GroupLeaderRow =>
   holder: String(row?.["holder"] ?? ""),
 });
 
-const parseMemberRow = ({ uuid, host, state, role }: SqlRow): GroupMemberRow => ({
+const parseMemberRow = ({ uuid, host, state, role, version }: SqlRow): GroupMemberRow => ({
   uuid: String(uuid),
   host: String(host),
   state: String(state),
   isPrimary: role === "PRIMARY",
+  version: String(version),
 });
 
 /** A view ID has the form `<bootstrap time>:<number>`. */

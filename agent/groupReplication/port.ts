@@ -73,9 +73,12 @@ export interface GroupMysqldPort extends MemberMysqld {
   serve(writerSettings?: MultiPrimarySettings): Promise<void>;
   /** Disconnects and rejects clients. `tookWrites` means that some writers will still be routed here. */
   close(past?: { readonly tookWrites: boolean }): Promise<void>;
-  /** Pauses clients before a switchover, at the proxies that support it. Never throws. */
+  /** Pauses clients at the proxies that support it, and lets their statements finish. Never throws. */
   holdClients(): Promise<void>;
-  /** Makes the member with this server UUID the primary. */
+  /**
+   * Disconnects the clients and makes the member with this server UUID the primary. After a failure, mysqld
+   * stays closed until `reopen`.
+   */
   switchPrimary(uuid: string): Promise<void>;
   /** Switches the group to multi-primary mode, or to single-primary mode with this leader as the primary. */
   switchMode(isMulti: boolean): Promise<void>;

@@ -165,7 +165,7 @@ export const buildSetPrimarySql = (uuid: string, seconds: number): string =>
 
 /** These queries are sent in one round trip. `parseGroupObservation` reads the results. */
 export const GROUP_STATUS_QUERIES = [
-  `SELECT member_id uuid, member_host host, member_state state, member_role role
+  `SELECT member_id uuid, member_host host, member_state state, member_role role, member_version version
     FROM performance_schema.replication_group_members`,
   `SELECT view_id view, count_transactions_in_queue certifying, count_conflicts_detected conflicts
     FROM performance_schema.replication_group_member_stats

@@ -10,6 +10,7 @@ import { computeAutoIncrementOffset } from "../group/multiPrimary";
 import type { MultiPrimarySettings } from "../groupReplication/port";
 import type { GroupJoinSettings } from "../groupReplication/sql";
 import { DataDirectoryLostError } from "../mysqld/boot";
+import { findSwitchoverObstacle } from "./member";
 import type { GroupStateStore, DesiredGroupCluster } from "./stateStore";
 import { buildGroupPeerReport, isGroupModeSettled, isGroupLeader } from "./state";
 
@@ -152,9 +153,11 @@ export class GroupActionExecutor {
     const { mysqld, log } = this.store.ports;
     const { look, leadership } = this.store.state;
     if (leadership === "open" && isGroupLeader(this.store.state) && (look?.members.length ?? 0) > 1)
-      await this.switchOver().catch((error: unknown) =>
-        log.warn({ error: getErrorMessage(error) }, "failed to switch over before leaving the group"),
-      );
+      await this.switchOver().catch((error: unknown) => {
+        log.warn({ error: getErrorMessage(error) }, "failed to switch over before leaving the group");
+        // The group elects a primary as soon as this member leaves, which is still a planned change.
+        return this.announceSwitchover();
+      });
     await mysqld.leave();
     this.store.set({ leadership: "none", cause: undefined });
   }
@@ -167,12 +170,11 @@ export class GroupActionExecutor {
     const { state, ports } = this.store;
     const next = filterRecentReports(state.others, ports.clock.now())
       .filter(({ from, standing }) => standing === "in" && (to === undefined || from === to))
+      .filter(({ serverUuid }) => findSwitchoverObstacle(state, serverUuid) === undefined)
       .sort((a, b) => a.lagMs - b.lagMs)[0];
     if (next?.serverUuid === undefined)
       throw new Error("no other member of the group can become the primary now");
-    this.store.set({ leadership: "ending" });
-    ports.broadcastReport(buildGroupPeerReport(this.store.state));
-    await ports.mysqld.holdClients();
+    await this.announceSwitchover();
     const named = state.look?.named;
     if (named !== undefined) {
       // Close first so that the clients' commits precede the row. If the row is not updated, this member
@@ -187,6 +189,13 @@ export class GroupActionExecutor {
       throw error;
     }
     await this.close();
+  }
+
+  private async announceSwitchover(): Promise<void> {
+    const { ports } = this.store;
+    this.store.set({ leadership: "ending" });
+    ports.broadcastReport(buildGroupPeerReport(this.store.state));
+    await ports.mysqld.holdClients();
   }
 
   private async close(past?: { readonly tookWrites: boolean }): Promise<void> {

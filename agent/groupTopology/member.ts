@@ -1,6 +1,7 @@
 /** Derives the topology-independent view of this member from its group state. */
 import { getInstanceName } from "../../api/kinds/names";
 import { filterRecentReports } from "../group/reports";
+import { findPrimaryChangeObstacle } from "../group/switchover";
 import type { MemberSummary, ReadEndpointCandidate } from "../topology/member";
 import type { SwitchoverTargetResult } from "../topology/topology";
 import { isGroupLeader, findGroupLeader, findMemberByServerUuid, type GroupMemberState } from "./state";
@@ -80,6 +81,13 @@ export const listGroupReaders = (state: GroupMemberState, now: number): readonly
     writes,
   }));
 
+/** In multi-primary mode a switchover only updates the leader row, which MySQL does not restrict. */
+export const findSwitchoverObstacle = (
+  { look }: GroupMemberState,
+  targetUuid: string | undefined,
+): string | undefined =>
+  look?.isMulti === false ? findPrimaryChangeObstacle(look.members, targetUuid) : undefined;
+
 /** After a switchover, writers wait until the target has applied its backlog. */
 const MAX_TARGET_LAG_MS = 10_000;
 
@@ -95,9 +103,13 @@ export function selectGroupSwitchoverTarget(
   const eligible = filterRecentReports(state.others, now)
     .filter(({ standing, lagMs }) => standing === "in" && lagMs <= MAX_TARGET_LAG_MS)
     .sort((a, b) => a.lagMs - b.lagMs)
-    .map(({ from }) => getInstanceName(from));
-  const found = to === undefined ? eligible[0] : eligible.find((name) => name === to);
-  if (found !== undefined) return { to: found };
+    .map(({ from, serverUuid }) => ({
+      name: getInstanceName(from),
+      obstacle: findSwitchoverObstacle(state, serverUuid),
+    }))
+    .filter(({ name }) => to === undefined || name === to);
+  const found = eligible.find(({ obstacle }) => obstacle === undefined) ?? eligible[0];
+  if (found) return found.obstacle === undefined ? { to: found.name } : { reason: found.obstacle };
   const limit = `${MAX_TARGET_LAG_MS / 1_000} s`;
   return {
     reason:

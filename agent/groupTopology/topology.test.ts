@@ -130,6 +130,22 @@ test("a crashed group primary is replaced, rejoins, and becomes primary again on
   expect(first?.orders.filter((order) => order === "found")).toHaveLength(1);
 });
 
+test("a primary reopens in the same epoch if MySQL rejects the switchover after it has closed", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const primary = findLeader(members)!;
+  await new Promise<void>((closed) => {
+    primary.port.switchPrimary = () => {
+      primary.offline = true;
+      closed();
+      return Promise.reject(new Error("a member is joining"));
+    };
+    primary.topology.transfer({ reason: "requested by a test" });
+  });
+  await waitUntil("the primary has reopened", () => !primary.offline);
+  expect(primary.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
+});
+
 test("an expelled primary closes because of its peers' reports, even if its mysqld has not noticed", async () => {
   const members = await start();
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);

@@ -90,11 +90,18 @@ export function toBareOptionName(key: string): string {
 }
 
 /**
+ * The only option of the Group Replication plugin that users may set. The generated lists omit it, because
+ * other topologies do not load the plugin.
+ */
+export const GROUP_TRANSACTION_SIZE_LIMIT = "group_replication_transaction_size_limit";
+
+/**
  * Looks up an option in any spelling, or returns undefined if that version does not have it. Without a
  * version, it uses the newest series that has the option.
  */
 export function findMysqlOptionInfo(key: string, version?: string | number): MysqlOptionInfo | undefined {
   const name = toBareOptionName(key);
+  if (name === GROUP_TRANSACTION_SIZE_LIMIT) return parseInfo("online int 0 2147483647");
   if (version !== undefined) return getSeriesOptions(version).options.get(name);
   const all = [NEWEST, ...Object.values(OPTIONS_BY_SERIES).reverse()];
   return all.find(({ options }) => options.has(name))?.options.get(name);

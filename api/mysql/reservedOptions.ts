@@ -2,7 +2,7 @@
  * The MySQL options that Porpoise manages. Changing one could lose an acknowledged commit, bypass fencing or
  * make the server unreachable (I1, I5).
  */
-import { canonicaliseOptionName } from "./options";
+import { canonicaliseOptionName, GROUP_TRANSACTION_SIZE_LIMIT } from "./options";
 
 /** Options on which the replication protocol depends. */
 const PROTOCOL_OPTIONS = [
@@ -94,6 +94,8 @@ const EXPLAINED: readonly ReservedOption[] = [
   { name: /^init_replica$/, why: "each replica would run it with all privileges", wasTaken: true },
   // With IDEMPOTENT, a replica would silently serve wrong data.
   { name: /^replica_exec_mode$/, why: "a replica must not skip rows that differ", wasTaken: true },
+  // A `loose_` option needs a restart, which a line that earlier releases skipped in an option file must not cause.
+  { name: /^group_replication_transaction_size_limit$/, why: "you can set it only without a prefix" },
   // Fencing cannot disconnect X Protocol clients (mysql.md, Waiting commits).
   {
     name: /^mysqlx(_|$)/,
@@ -127,6 +129,7 @@ export const isIgnoredLegacyOption = (key: string): boolean => find(key)?.wasTak
 
 function find(key: string): ReservedOption | undefined {
   let name = moderniseName(canonicaliseOptionName(key));
+  if (name === GROUP_TRANSACTION_SIZE_LIMIT) return undefined;
   for (;;) {
     const found = RESERVED.find((one) => one.name.test(name));
     if (found !== undefined || !MODIFIER.test(name)) return found;

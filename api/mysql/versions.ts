@@ -43,3 +43,10 @@ export function compareSeries(a: string, b: string): number {
   const [bMajor = 0, bMinor = 0] = b.split(".").map(Number);
   return aMajor - bMajor || aMinor - bMinor;
 }
+
+/** Compares versions as servers report them, such as "9.7.4-2". Returns false if either is unknown. */
+export function isOlderMysqlVersion(reported: string | undefined, other: string | undefined): boolean {
+  const [a, b] = [reported, other].map((text) => parseMysqlVersion(extractPatchVersion(text) ?? ""));
+  if (a === undefined || b === undefined) return false;
+  return (compareSeries(a.series, b.series) || (a.patch ?? 0) - (b.patch ?? 0)) < 0;
+}

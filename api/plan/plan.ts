@@ -33,6 +33,12 @@ type Spec = DefaultedMySQLClusterSpec;
  */
 export const SWITCHOVER_DOWNTIME_MS = { usual: 100, seldomOver: 300 } as const;
 
+/** The rounded p50 of the "group, switchover" row in docs/figures/topologies-failover.json. */
+const GROUP_SWITCHOVER_DOWNTIME_MS = 500;
+
+export const getUsualSwitchoverMs = ({ topology }: Partial<Pick<Spec, "topology">>): number =>
+  topology === "group" ? GROUP_SWITCHOVER_DOWNTIME_MS : SWITCHOVER_DOWNTIME_MS.usual;
+
 /** A member whose pod must be recreated, and the reason. */
 export interface OutdatedMember {
   readonly name: string;

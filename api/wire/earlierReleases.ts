@@ -27,3 +27,7 @@ export const agentResetsRemovedOptions = ({ takesBack }: DynamicOptionsStatus): 
 /** 0.2.0 swaps the accounts along with the data. */
 export const agentKeepsAccountsOnRestore = (answer: InPlaceRestoreResponse): boolean =>
   answer.keepsAccounts === true;
+
+/** Agents before 0.4.0 silently skip every Group Replication option when they set options online. */
+export const agentSetsGroupOptions = ({ agentVersion = "" }: Pick<MemberStatus, "agentVersion">): boolean =>
+  !/^0\.[1-3]\./.test(agentVersion);

@@ -9,6 +9,7 @@ import {
   canonicaliseOptionName,
   findMysqlOptionInfo,
   getOptionListVersion,
+  GROUP_TRANSACTION_SIZE_LIMIT,
 } from "../../api/mysql/options";
 import { resourceNames } from "../../api/kinds/names";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
@@ -52,6 +53,7 @@ export function validateMysqlConfig(change: ClusterAdmissionChange): ValidationP
   });
   return [
     ...problems,
+    ...(spec.topology === "group" ? [] : rejectGroupOptions(config)),
     ...warnEnforcedValues(config),
     ...warnUnsuitablePaths(change),
     ...rejectDuplicateOptions(Object.keys(config)),
@@ -60,6 +62,14 @@ export function validateMysqlConfig(change: ClusterAdmissionChange): ValidationP
     ...rejectGeneratedConfigMap(change),
   ];
 }
+
+/** Without the Group Replication plugin, mysqld would not start with such an option. */
+const rejectGroupOptions = (config: Config): ValidationProblem[] =>
+  Object.entries(config)
+    .filter(([key]) => canonicaliseOptionName(key) === GROUP_TRANSACTION_SIZE_LIMIT)
+    .map(([key, got]) =>
+      rejectField(buildOptionPath(key), "requires topology group", { got, remedy: "Remove it." }),
+    );
 
 /** Reading options from the generated ConfigMap would be circular. */
 function rejectGeneratedConfigMap({ next: { metadata, spec } }: ClusterAdmissionChange): ValidationProblem[] {

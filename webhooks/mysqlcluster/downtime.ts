@@ -1,7 +1,12 @@
 /** Describes how long clients cannot write while a plan is executed. */
 import { INSTANCES_GROUP } from "../../api/kinds/members";
 import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { findPlanStep, SWITCHOVER_DOWNTIME_MS, type ChangePlanStep } from "../../api/plan/plan";
+import {
+  findPlanStep,
+  getUsualSwitchoverMs,
+  SWITCHOVER_DOWNTIME_MS,
+  type ChangePlanStep,
+} from "../../api/plan/plan";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 
 const formatSeconds = (ms: number): string => `${ms / 1_000} s`;
@@ -11,19 +16,24 @@ function hasSwitchover(step: ChangePlanStep): boolean {
   return "leaderUnknown" in step && (step.leaderUnknown || step.steps.some((one) => one.do === "switchover"));
 }
 
+/** Too few switchovers of a group have been measured to state an upper percentile. */
+function describeSwitchover(topology: DefaultedMySQLClusterSpec["topology"]): string {
+  const usual = `write downtime: about ${formatSeconds(getUsualSwitchoverMs({ topology }))} at the switchover`;
+  return topology === "group"
+    ? usual
+    : `${usual}, rarely over ${formatSeconds(SWITCHOVER_DOWNTIME_MS.seldomOver)}`;
+}
+
 /** Returns one line for each cause of write downtime. */
 export function describeWriteDowntime(
   steps: readonly ChangePlanStep[],
-  { instances, witness }: DefaultedMySQLClusterSpec,
+  { instances, witness, topology }: DefaultedMySQLClusterSpec,
 ): ValidationProblem[] {
   const restart = findPlanStep(steps, "restart");
   const switchesOver = steps.some(hasSwitchover);
   const restartsMysql = restart?.outdated.some(({ group }) => group === INSTANCES_GROUP) === true;
-  const { usual, seldomOver } = SWITCHOVER_DOWNTIME_MS;
   const lines = [
-    switchesOver
-      ? `write downtime: about ${formatSeconds(usual)} at the switchover, rarely over ${formatSeconds(seldomOver)}`
-      : "",
+    switchesOver ? describeSwitchover(topology) : "",
     steps.some((step) => step.do === "set" && step.field === "readOnly" && step.after === true)
       ? "write downtime: until readOnly is false; reads continue"
       : "",

@@ -2,7 +2,7 @@ import { listDeletedVoterVolumes, listDeclaredVoters } from "../../api/kinds/mem
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { resourceNames } from "../../api/kinds/names";
-import { SWITCHOVER_DOWNTIME_MS } from "../../api/plan/plan";
+import { getUsualSwitchoverMs } from "../../api/plan/plan";
 import { countToleratedFailures } from "../../api/plan/quorum";
 import { planRollingRestart } from "../../api/plan/rollout";
 import { rejectUnknownInstances, type ClusterWithMembers } from "./facts";
@@ -36,7 +36,7 @@ function listIrreplaceableVolumes(cluster: MySQLCluster, { spec }: MySQLOperatio
 
 function describeRestart(
   instances: readonly string[] | undefined,
-  { wanted, status }: ClusterWithMembers,
+  { cluster, wanted, status }: ClusterWithMembers,
 ): readonly string[] {
   const targets = wanted.filter(({ name }) => instances === undefined || instances.includes(name));
   const steps = planRollingRestart(targets, {
@@ -45,7 +45,7 @@ function describeRestart(
   });
   const shown = steps.map((step) => (step.do === "switchover" ? "switchover" : step.member.name)).join(", ");
   const gap = steps.some((step) => step.do === "switchover")
-    ? [`write downtime: about ${SWITCHOVER_DOWNTIME_MS.usual / 1_000} s at the switchover`]
+    ? [`write downtime: about ${getUsualSwitchoverMs(cluster.spec) / 1_000} s at the switchover`]
     : [];
   const alone =
     wanted.filter(({ kind }) => kind === "voter").length === 1 &&

@@ -1,5 +1,5 @@
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
-import { SWITCHOVER_DOWNTIME_MS } from "../../api/plan/plan";
+import { getUsualSwitchoverMs } from "../../api/plan/plan";
 import {
   joinWithOr,
   getClusterWithMembers,
@@ -10,10 +10,12 @@ import { rejectOperationType, type OperationTypeRules } from "./typeRules";
 
 export const switchoverRules: OperationTypeRules = {
   ofBlock: validateTarget,
-  plan({ spec }, { status }) {
+  plan({ spec }, { cluster, status }) {
     const from = status.primary ?? "the primary";
     const to = spec.switchover?.to ?? "the most up-to-date replica";
-    return [`switchover: ${from} -> ${to}, write downtime about ${SWITCHOVER_DOWNTIME_MS.usual / 1_000} s`];
+    return [
+      `switchover: ${from} -> ${to}, write downtime about ${getUsualSwitchoverMs(cluster.spec) / 1_000} s`,
+    ];
   },
 };
 

@@ -45,7 +45,10 @@ export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) =>
 /**
  * With proxies pausing their clients, this avoids interrupting those that are idle or in a short statement.
  */
-async function waitForRunningStatements({ server, check }: MysqldActionContext): Promise<void> {
+export async function waitForRunningStatements({
+  server,
+  check,
+}: Pick<MysqldActionContext, "server" | "check">): Promise<void> {
   const isHeld = await server.options.holdClients?.();
   check();
   if (isHeld !== true) return;

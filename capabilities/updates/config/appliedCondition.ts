@@ -1,5 +1,6 @@
 /** Computes the ConfigApplied condition. Pure. */
-import { agentResetsRemovedOptions } from "../../../api/wire/earlierReleases";
+import { GROUP_TRANSACTION_SIZE_LIMIT } from "../../../api/mysql/options";
+import { agentResetsRemovedOptions, agentSetsGroupOptions } from "../../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { HEALTHY_REASON } from "../../../api/kinds/conditions";
 import { isDynamicOption } from "../../../api/plan/effectiveOptions";
@@ -74,6 +75,7 @@ function describeUnappliedSettings({
   const each = [
     describeRejectedOptions(members.answers),
     describeOptionsNotReset(observed.instances ?? []),
+    describeSkippedGroupOption(observed.instances ?? []),
     describeIgnoredOptions(Object.keys(spec.config ?? {})),
     ...(files?.left ?? []),
     describeReservedNames(members.writer?.reservedNames ?? [], metadata.name),
@@ -133,4 +135,14 @@ function describeOptionsNotReset(instances: readonly ObservedInstance[]): string
   });
   if (found.length === 0) return undefined;
   return `Removed options are still in effect because agents from an older release cannot reset them: ${found.join("; ")}. Set spec.update.agent: now, or restart the instances.`;
+}
+
+function describeSkippedGroupOption(instances: readonly ObservedInstance[]): string | undefined {
+  const option = GROUP_TRANSACTION_SIZE_LIMIT;
+  const skipping = instances.filter(
+    ({ member, target }) =>
+      member && !agentSetsGroupOptions(member) && target?.options?.[option] !== undefined,
+  );
+  if (skipping.length === 0) return undefined;
+  return `${option} cannot be set by the older agents of ${joinInstanceNames(skipping)}. Set spec.update.agent: now.`;
 }

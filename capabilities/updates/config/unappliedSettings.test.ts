@@ -87,3 +87,17 @@ test("reports a reserved name in a Secret by Secret and key, without revealing t
   expect(w.events("Refused")).toHaveLength(1);
   expect(w.condition("Ready").status).toBe("True");
 });
+
+test("reports a group's transaction size limit that an older agent skips, with the remedy", async () => {
+  await w.createReadyCluster({ topology: "group" });
+  w.applySpec({ topology: "group", config: { group_replication_transaction_size_limit: "512M" } });
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { agentVersion: "0.3.0" });
+  await w.run();
+  expect(w.condition("ConfigApplied").message).toMatch(
+    /^group_replication_transaction_size_limit .*update.agent: now/,
+  );
+  for (const [name, member] of w.agents.members)
+    w.agents.members.set(name, { ...member, agentVersion: "0.4.0" });
+  await w.run();
+  expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
+});

@@ -3,6 +3,7 @@
  * the replicas restart one at a time, and each has to catch up before the next. A switchover follows, and the
  * former primary restarts last. The rollout waits while a member is unavailable. Pure.
  */
+import { isOlderMysqlVersion } from "../../../api/mysql/versions";
 import { shouldWaitForMember, isMemberPodBlocked } from "../../core/run/podBlockers";
 import { findImmediateRestart, selectRestartableInstances } from "../../core/run/requestedRestarts";
 import { planRollingRestart, type RollingRestartPlan } from "../../core/run/restarts";
@@ -94,9 +95,17 @@ function decideNext(
     return { do: "restart", instance, why: outdated.get(instance) ?? "" };
   }
   function handOver(from: ObservedInstance): RolloutStep {
+    if (isLastToUpgradeInGroup(from, members)) return restart(from);
     return { do: "handOver", from, why: outdated.get(from) ?? "" };
   }
 }
+
+/** Group Replication rejects a switchover to a newer MySQL version, but elects one when the primary leaves. */
+const isLastToUpgradeInGroup = ({ name, member }: ObservedInstance, { all }: ClusterMembers): boolean =>
+  member?.group !== undefined &&
+  all.every(
+    (other) => other.name === name || isOlderMysqlVersion(member.mysqlVersion, other.member?.mysqlVersion),
+  );
 
 /** Finds the unready instances to wait for, or a `broken` instance whose pod may be replaced regardless. */
 function assessHealth(

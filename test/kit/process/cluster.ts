@@ -67,6 +67,8 @@ export interface LoopbackClusterOptions {
    * values.
    */
   readonly net?: number;
+  /** Replaces the loopback addresses, for members that run in their own network namespaces. */
+  readonly hosts?: Readonly<Record<string, string>>;
 }
 
 /** A running cluster. `close` kills its processes and deletes its files. */
@@ -131,6 +133,7 @@ export class LoopbackCluster {
 
   /** The address of every current and future instance, by name. */
   get hosts(): Readonly<Record<string, string>> {
+    if (this.options.hosts) return this.options.hosts;
     const net = this.options.net ?? 8;
     const of = (_: unknown, at: number): [string, string] => [`${this.name}-${at}`, `127.0.${net}.${at + 1}`];
     return Object.fromEntries(Array.from({ length: MAX_INSTANCES }, of));
