@@ -5,7 +5,7 @@ import type { MySQLUser } from "../../../../api/kinds/mysqluser";
 import { applyManifests, kubectl } from "../../../../sandbox/kube";
 import { connectWithCredentials } from "../../../kit/clients/access";
 import { applyCluster, deleteCluster, deleteNamespace } from "../../../kit/cluster/create";
-import { readSecret, readServiceIp, type ClusterRef } from "../../../kit/cluster/read";
+import { readInstancePods, readSecret, type ClusterRef } from "../../../kit/cluster/read";
 import {
   buildSourceReference,
   readReplicaClusterStatus,
@@ -52,7 +52,8 @@ async function waitForResources({ namespace }: ClusterRef, message: string): Pro
 
 /** Logs in to `target` with the Secrets that both sites had before `act`. */
 async function expectNoRejectedLogin(target: ClusterRef, act: () => Promise<void>): Promise<void> {
-  const host = await readServiceIp(target.namespace, "shop-primary");
+  // The test's process can reach pods, but not Services.
+  const [{ ip: host = "" }] = await readInstancePods(target);
   const { "ca.crt": ca = "" } = await readSecret(target.namespace, "shop-app");
   const secrets = await Promise.all(
     [EAST, WEST].flatMap(({ namespace }) =>
