@@ -107,8 +107,6 @@ export const buildSpellCheckCommand = (...page: readonly string[]): CommandWithA
 
 const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
 
-const SANDBOX_BUILD = defineScriptStep("sandbox build", 45, "sandbox/main.ts", "build");
-
 /** The steps of each stage. Steps in one stage run concurrently and print their output when they finish. */
 const STAGES = {
   check: [
@@ -130,9 +128,8 @@ const STAGES = {
     defineScriptStep("build", 10, "scripts/build.ts"),
   ],
   unit: [defineVitestStep("unit", 20)],
-  sandbox: [SANDBOX_BUILD],
-  // Both steps spend much of their time waiting for downloads.
-  programs: [SANDBOX_BUILD, defineScriptStep("store emulators", 45, "test/kit/stores/install.main.ts")],
+  sandbox: [defineScriptStep("sandbox build", 45, "sandbox/main.ts", "build")],
+  emulators: [defineScriptStep("store emulators", 45, "test/kit/stores/install.main.ts")],
   process: [defineVitestStep("process", 20)],
   faults: [
     defineScriptStep("fault injection", 20, "test/faults/main.ts", "ci"),
@@ -162,7 +159,7 @@ const STAGES = {
 
 /** The stages of each command, fastest first. CI runs `test`. */
 const COMMANDS: Readonly<Record<string, readonly (keyof typeof STAGES)[]>> = {
-  test: ["check", "unit", "programs", "process", "faults", "e2e", "simulation"],
+  test: ["check", "unit", "sandbox", "emulators", "process", "faults", "e2e", "simulation"],
   check: ["check"],
   unit: ["unit"],
   process: ["sandbox", "process", "process-long"],
