@@ -124,7 +124,7 @@ const rules = [
   ]),
   confinePackage("valibot", ["api/wire/"]),
   confinePackage("express", ["agent/http/", "test/"]),
-  confinePackage("@aws-sdk|@smithy|@azure|google-auth-library", ["workloads/backup/", "test/kit/stores/"]),
+  confinePackage("@aws-sdk|@smithy|@azure|google-auth-library", ["workloads/backup/", "test/"]),
 ];
 
 module.exports = {

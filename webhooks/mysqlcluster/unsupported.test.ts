@@ -228,7 +228,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "update.canary": ["capabilities/updates/rollout/pacing.ts", "canary"],
   "update.settle": ["capabilities/updates/rollout/reconcile.ts", "parseDurationMs(settle)"],
   "update.primary": ["capabilities/updates/rollout/pacing.ts", 'primary === "manual"'],
-  imageCatalogScope: ["capabilities/updates/catalog/findCatalog.ts", "imageCatalogScope"],
+  imageCatalogScope: ["capabilities/core/run/imageCatalog.ts", "imageCatalogScope"],
   imageCatalog: ["capabilities/updates/catalog/reconcile.ts", "imageCatalog"],
   "maintenance.windows[].schedule": ["api/kinds/cronSchedule.ts", "schedule"],
   "maintenance.windows[].duration": ["api/plan/windows.ts", "duration"],
