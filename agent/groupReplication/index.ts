@@ -365,6 +365,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async holdClients(): Promise<void> {
+    // The switchover proceeds even if this fails, and then interrupts the remaining statements.
     await waitForRunningStatements({ server: this.server, check: () => undefined }).catch(() => undefined);
   }
 

@@ -12,7 +12,7 @@ import type { Reconciler } from "../core/run/reconciler";
 import type { ReconcileContext } from "../core/run/context";
 import type { ObservedClusterState, UpgradeCheckState } from "../core/run/observed";
 import { REQUEUE_BLOCKED_MS } from "../core/run/requeueDelays";
-import { trueCondition, stalledCondition } from "../core/run/status/facts";
+import { trueCondition, findClusterCondition, stalledCondition } from "../core/run/status/facts";
 import { runSchemaCheck, SCHEMA_CHECK_PERMISSIONS, type UpgradeRequest } from "./schemaCheck";
 import { SCHEMA_RECHECK_MINUTES } from "./schemaCheckJob";
 
@@ -145,10 +145,10 @@ export const upgradeCheckReconciler: Reconciler = {
       ];
     }
     // The previous verdict stands while the same spec is checked again.
-    const { conditions = [], observedGeneration } = cluster.status ?? {};
-    const blocked = conditions.find(({ type, reason }) => type === "Stalled" && reason === "UpgradeBlocked");
-    if ("waitsFor" in check && blocked && observedGeneration === cluster.metadata.generation)
-      return [stalledCondition("UpgradeBlocked", blocked.message)];
+    const stalled = findClusterCondition(cluster.status, "Stalled");
+    const isSameSpec = cluster.status?.observedGeneration === cluster.metadata.generation;
+    if ("waitsFor" in check && stalled?.reason === "UpgradeBlocked" && isSameSpec)
+      return [stalledCondition("UpgradeBlocked", stalled.message)];
     const state = "waitsFor" in check ? `is waiting for ${check.waitsFor}` : "is about to begin";
     return [
       { ...trueCondition("Reconciling", `The upgrade to MySQL ${version} ${state}.`), reason: "Updating" },

@@ -25,7 +25,7 @@ export function isDefinitiveApiRejection(error: unknown): boolean {
   return [400, 403, 422].includes(getHttpStatus(error) ?? 0);
 }
 
-/** Kubernetes deletes a namespace's pods first, and the resources that they belong to only afterwards. */
+/** True if an object could not be created because its namespace is being deleted. */
 export const isNamespaceTerminatingError = (error: unknown): boolean =>
   /because it is being terminated/.test(getErrorMessage(error));
 
