@@ -74,7 +74,7 @@ async function writeEntries(
   directory: string,
   entries: readonly DataDirectoryEntry[],
 ): Promise<void> {
-  const closed = rejectOnClose(tar);
+  const whileOpen = guardAgainstClose(tar);
   for (const { name, bytes, isDirectory } of entries) {
     if (isDirectory) {
       tar.entry({ name, type: "directory", mode: 0o750 });
@@ -85,11 +85,10 @@ async function writeEntries(
       sink = tar.entry({ name, size: bytes, mode: 0o640 }, (error) => (error ? reject(error) : resolve()));
     });
     taken.catch(() => undefined);
-    const file = createReadStream(join(directory, name), { highWaterMark: CHUNK_BYTES });
-    for await (const chunk of file)
-      if (sink?.write(chunk) === false) await Promise.race([waitForDrain(sink), closed]);
+    const file = createReadStream(join(directory, name), { highWaterMark: Math.min(CHUNK_BYTES, bytes + 1) });
+    for await (const chunk of file) if (sink?.write(chunk) === false) await whileOpen(waitForDrain(sink));
     sink?.end(null);
-    await Promise.race([taken, closed]);
+    await whileOpen(taken);
   }
   tar.finalize();
 }
@@ -101,13 +100,23 @@ interface Emitter {
 const waitForDrain = (stream: Emitter): Promise<void> =>
   new Promise((resolve) => stream.once("drain", () => resolve()));
 
-/** Rejects when the stream closes, because it will never drain after that. */
-function rejectOnClose(stream: Emitter): Promise<never> {
-  const closed = new Promise<never>((_, reject) => {
-    stream.once("close", () => reject(new Error("the tar stream was closed prematurely")));
+/**
+ * Returns a function that awaits one step at a time and rejects if the stream closes, because it will never
+ * drain after that. Racing each step against one long-lived promise would retain memory for every chunk.
+ */
+function guardAgainstClose(stream: Emitter): (step: Promise<void>) => Promise<void> {
+  let failure: Error | undefined;
+  let rejectStep: ((error: Error) => void) | undefined;
+  stream.once("close", () => {
+    failure = new Error("the tar stream was closed prematurely");
+    rejectStep?.(failure);
   });
-  closed.catch(() => undefined);
-  return closed;
+  return (step) =>
+    new Promise((resolve, reject) => {
+      rejectStep = reject;
+      step.then(resolve, reject);
+      if (failure) reject(failure);
+    });
 }
 
 /**
@@ -161,7 +170,7 @@ function resolveEntryPath(directory: string, name: string): string {
 }
 
 async function feed(source: AsyncIterable<Buffer>, tar: ReturnType<typeof extract>): Promise<void> {
-  const closed = rejectOnClose(tar);
-  for await (const chunk of source) if (!tar.write(chunk)) await Promise.race([waitForDrain(tar), closed]);
+  const whileOpen = guardAgainstClose(tar);
+  for await (const chunk of source) if (!tar.write(chunk)) await whileOpen(waitForDrain(tar));
   tar.end(null);
 }
