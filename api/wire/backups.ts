@@ -213,6 +213,18 @@ export interface BackupJobConfig extends CommonJobConfig {
   readonly scratch: string;
   /** Backups are compressed by default. */
   readonly compression?: "none";
+  /**
+   * Requests a differential backup: the path of a full backup in the same store. If that backup is unusable,
+   * the Job takes a full backup and reports why.
+   */
+  readonly base?: string;
+}
+
+/** Why a Job took a full backup although a differential backup was requested. */
+export interface FullBackupFallback {
+  /** An incompatible base is intact, but has no page hashes, another key or another MySQL release series. */
+  readonly reason: "BaseMissing" | "BaseDamaged" | "BaseIncompatible";
+  readonly message: string;
 }
 
 /** The configuration of the `dump` command. */
@@ -362,6 +374,9 @@ export type BackupJobResult =
       readonly storedBytes: number;
       readonly begunAt: string;
       readonly endedAt: string;
+      /** For a differential backup: the path of its base, which `storedBytes` does not include. */
+      readonly base?: string;
+      readonly fullBecause?: FullBackupFallback;
       /** After a point-in-time recovery: the commit time of the last restored transaction. */
       readonly restoredTo?: string;
       /**
@@ -405,6 +420,14 @@ export interface StoreJobConfig {
   readonly path?: string;
 }
 
+/** The result of the `delete` command. */
+export type StoreDeleteResult =
+  | {
+      /** Set if nothing was deleted: the paths of up to five differential backups that need this one. */
+      readonly neededBy?: readonly string[];
+    }
+  | { readonly error: string };
+
 /** The result of the `list` command. */
 export type StoreListResult =
   | {
@@ -412,5 +435,9 @@ export type StoreListResult =
       readonly backups: number;
       /** The total size of all objects. */
       readonly bytes: number;
+      /** How many of the backups are differential. Absent if none is. */
+      readonly differentials?: number;
+      /** The paths of up to five full backups that are gone although a differential backup needs them. */
+      readonly missingBases?: readonly string[];
     }
   | { readonly error: string };
