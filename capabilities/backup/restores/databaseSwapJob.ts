@@ -14,7 +14,7 @@ import { ensureJobDependencies, ensureJob, readJob, removeJob } from "../jobs/la
 import { observeJob } from "../jobs/observe";
 import type { ReconcileContext } from "../../core/run/context";
 import { ensureRestoreUser, mountRestoreUserSecret } from "./login";
-import { getRestoreJobOwner, catchJobRejection } from "./prepare";
+import { getRestoreJobOwner, catchJobRejection } from "../jobs/restoreJob";
 
 type Step = DatabaseSwapConfig["step"];
 

@@ -30,12 +30,11 @@ import {
 } from "./report";
 import type { RestoreRecordStore } from "./kind";
 import { ensureRestoreUser, mountRestoreUserSecret, deleteRestoreUser } from "./login";
+import { buildRestoreJobConfig, getRestoreJobOwner } from "../jobs/restoreJob";
 import { describeRestoreOrigin } from "./origin";
 import {
   removeRestoreJob,
-  getRestoreJobOwner,
   prepareRestoredData,
-  buildRestoreJobConfig,
   mountRestoreSourceSnapshot,
   type RestoreJobRequest,
 } from "./prepare";

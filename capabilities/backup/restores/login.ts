@@ -13,7 +13,7 @@ import { BACKUP_POD_PATHS, buildJobName } from "../jobs/jobs";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/run/context";
 import { buildRestoreUserGrants } from "./loginGrants";
-import { getRestoreJobOwner } from "./prepare";
+import { getRestoreJobOwner } from "../jobs/restoreJob";
 
 const LOGIN_SECRET_KEYS = ["username", "password", "host", "port", "ca.crt"];
 

@@ -4,17 +4,14 @@
  */
 import type { V1Affinity } from "@kubernetes/client-node";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
-import type { RestoreJobConfig } from "../../../api/wire/backups";
 import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { parseQuantity } from "../../../api/kinds/quantity";
 import { formatStoreUrl } from "../../../api/kinds/storeLocation";
 import { parseNamespacedClusterName } from "../../core/run/siteClients";
 import { findReplicationSourceCluster, findLocalSourceCluster } from "../../core/run/sourceCluster";
 import {
-  BACKUP_POD_PATHS,
   RESTORE_JOB_RESOURCES,
   RESTORE_JOB_DEADLINE_SECONDS,
   buildMysqldJob,
@@ -23,25 +20,17 @@ import {
   type Job,
   type BackupJobInput,
 } from "../jobs/jobs";
-import {
-  ensureJobDependencies,
-  ensureJob,
-  grantProgressReporting,
-  describeJobRejection,
-  readJob,
-  removeJob,
-} from "../jobs/launch";
+import { ensureJobDependencies, ensureJob, grantProgressReporting, readJob, removeJob } from "../jobs/launch";
 import { observeJob } from "../jobs/observe";
-import { buildStoreConfig } from "../jobs/stores";
+import { buildRestoreJobConfig, catchJobRejection, getRestoreJobOwner } from "../jobs/restoreJob";
 import { describeRestoreProgress, type SuccessfulJobResult } from "../jobs/progress";
-import { mountSnapshotVolume, buildEphemeralSnapshotVolume, SNAPSHOT_MOUNT_PATH } from "../jobs/snapshots";
+import { mountSnapshotVolume, buildEphemeralSnapshotVolume } from "../jobs/snapshots";
 import {
   resolveRestoreSource,
   type RestoreSourceLookup,
   type ResolvedRestoreSource,
 } from "../jobs/restoreSource";
 import type { PodVolumes } from "../../core/cluster/pods/volumes";
-import type { OwnerReference } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/run/context";
 import { planCloneJob, overrideClusterImage, type CloneJobPlan } from "../jobs/cloning";
 import { describeVolumeNodeConflict } from "./volumeNodeConflict";
@@ -159,42 +148,10 @@ async function monitorJob(
   return { is: "running", message: describeRestoreProgress(seen, location), replays: false, ...hindered };
 }
 
-/**
- * Runs `create`, and returns a `waitsFor` phrase for an error that the user must fix. Rethrows other errors.
- */
-export async function catchJobRejection(create: () => Promise<void>): Promise<string | undefined> {
-  try {
-    await create();
-    return undefined;
-  } catch (error) {
-    const why = describeJobRejection(error);
-    if (why === undefined) throw error;
-    return why;
-  }
-}
-
 export const removeRestoreJob = (
   { kube, namespace }: ReconcileContext,
   restore: MySQLRestore,
 ): Promise<void> => removeJob(kube, getRestoreJobRef(restore, namespace));
-
-/** Builds the configuration that all restore Jobs share. */
-export function buildRestoreJobConfig(
-  { cluster }: ReconcileContext,
-  { spec: { to, skipGtids } }: MySQLRestore,
-  { place, path, snapshot }: ResolvedRestoreSource,
-): Omit<RestoreJobConfig, "data"> {
-  const { encryption, rateLimit } = cluster.spec.backup ?? {};
-  return {
-    store: buildStoreConfig(place.place),
-    path,
-    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
-    ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
-    ...(to && { to }),
-    ...(skipGtids !== undefined && { skipGtids }),
-    ...(snapshot && { snapshot: SNAPSHOT_MOUNT_PATH }),
-  };
-}
 
 /** Provides a snapshot's data through an ephemeral volume that is deleted with the Job's pod. */
 export async function mountRestoreSourceSnapshot(
@@ -258,16 +215,3 @@ const buildInstanceAffinity = (cluster: string, instance: string): V1Affinity =>
     ],
   },
 });
-
-/**
- * An owner must be in the Job's namespace, so the cluster owns the Job of a MySQLRestore from another
- * namespace.
- */
-export function getRestoreJobOwner(
-  restore: MySQLRestore,
-  cluster: ReconcileContext["cluster"],
-): OwnerReference {
-  const isSameNamespace = restore.metadata.namespace === cluster.metadata.namespace;
-  const { apiVersion, kind, metadata } = isSameNamespace ? restore : cluster;
-  return { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
-}

@@ -1,0 +1,56 @@
+/** The parts that the Jobs of restores and of restore tests share. */
+import type { PorpoiseResource } from "../../../api/kinds/object";
+import { parseQuantity } from "../../../api/kinds/quantity";
+import type { RestoreJobConfig } from "../../../api/wire/backups";
+import type { OwnerReference } from "../../../lib/kube/objects";
+import type { ReconcileContext } from "../../core/run/context";
+import { BACKUP_POD_PATHS } from "./jobs";
+import { describeJobRejection } from "./launch";
+import type { ResolvedRestoreSource } from "./restoreSource";
+import { SNAPSHOT_MOUNT_PATH } from "./snapshots";
+import { buildStoreConfig } from "./stores";
+
+/** Builds the configuration that all restore Jobs share. */
+export function buildRestoreJobConfig(
+  { cluster }: Pick<ReconcileContext, "cluster">,
+  { spec: { to, skipGtids } }: { readonly spec: Pick<RestoreJobConfig, "to" | "skipGtids"> },
+  { place, path, snapshot }: ResolvedRestoreSource,
+): Omit<RestoreJobConfig, "data"> {
+  const { encryption, rateLimit } = cluster.spec.backup ?? {};
+  return {
+    store: buildStoreConfig(place.place),
+    path,
+    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
+    ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
+    ...(to && { to }),
+    ...(skipGtids !== undefined && { skipGtids }),
+    ...(snapshot && { snapshot: SNAPSHOT_MOUNT_PATH }),
+  };
+}
+
+/**
+ * Runs `create`, and returns a `waitsFor` phrase for an error that the user must fix. Rethrows other errors.
+ */
+export async function catchJobRejection(create: () => Promise<void>): Promise<string | undefined> {
+  try {
+    await create();
+    return undefined;
+  } catch (error) {
+    const why = describeJobRejection(error);
+    if (why === undefined) throw error;
+    return why;
+  }
+}
+
+/**
+ * An owner must be in the Job's namespace, so the cluster owns the Job of a request from another
+ * namespace.
+ */
+export function getRestoreJobOwner(
+  request: PorpoiseResource,
+  cluster: ReconcileContext["cluster"],
+): OwnerReference {
+  const isSameNamespace = request.metadata.namespace === cluster.metadata.namespace;
+  const { apiVersion, kind, metadata } = isSameNamespace ? request : cluster;
+  return { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
+}
