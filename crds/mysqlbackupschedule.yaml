@@ -211,6 +211,43 @@ spec:
                       enum: [retain, delete]
                       default: retain
                       description: Whether manually deleting a MySQLBackup also deletes its data in the store.
+                restoreTest:
+                  type: object
+                  required: [schedule]
+                  description: >-
+                    Regularly restores the latest backup and the archived binary logs onto a temporary volume, checks
+                    the data and deletes the volume. The cluster is not affected.
+                  properties:
+                    enabled: { type: boolean, default: true, description: "If false, no restore tests run, and a running one is cancelled." }
+                    schedule:
+                      type: string
+                      minLength: 1
+                      maxLength: 100
+                      description: Schedule of the tests in cron format, in spec.timeZone. For example, 0 6 * * 0 runs every Sunday at 06:00.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[-*,/0-9]+( +[-*,/0-9]+){4}$')
+                          messageExpression: >-
+                            'spec.restoreTest.schedule: must be minute, hour, day, month and weekday in numbers; got ' + self + '. Use a value such as 0 6 * * 0.'
+                    assertion:
+                      type: object
+                      required: [sql]
+                      description: A query that the restored data must satisfy. It can read only the application databases.
+                      properties:
+                        sql:
+                          type: string
+                          minLength: 1
+                          maxLength: 8192
+                          description: One query that returns one row with one column. The test passes if the value is 1 (TRUE).
+                        database: { type: string, minLength: 1, maxLength: 64, description: "Default database of the query. If unset, table names must include their database." }
+                        timeout:
+                          type: string
+                          maxLength: 20
+                          default: 5m
+                          description: Time limit of the query, at most 24h.
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[1-9][0-9]{0,4}(s|m|h)$') && duration(self) <= duration('24h')
+                              messageExpression: >-
+                                'spec.restoreTest.assertion.timeout: must be a whole number of s, m or h, at most 24h; got ' + self + '. Use a value such as 5m.'
             status:
               type: object
               description: Observed state of the schedule. Read-only.
@@ -236,3 +273,37 @@ spec:
                 lastRun: { type: string, format: date-time, description: "Time at which the last backup started." }
                 nextRun: { type: string, format: date-time, description: "Time at which the next backup will start." }
                 lastSuccess: { type: string, format: date-time, description: "Time of the last successful backup." }
+                restoreTest:
+                  type: object
+                  description: State and results of the restore tests. Absent unless spec.restoreTest is enabled.
+                  properties:
+                    phase: { type: string, enum: [Scheduled, Pending, Running, CleaningUp, Suspended, Invalid], description: "Current phase. The message gives details." }
+                    message: { type: string, maxLength: 4096, description: "Progress of the current test, or the reason why it cannot start." }
+                    observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
+                    observedRequest: { type: string, maxLength: 256, description: "Value of the annotation porpoise.dev/test-restore that last requested a test." }
+                    activeSince: { type: string, format: date-time, description: "Time at which the tests were enabled or resumed." }
+                    nextRun: { type: string, format: date-time, description: "Time at which the next test will start." }
+                    current:
+                      type: object
+                      required: [backup, startTime]
+                      description: The test in progress.
+                      properties:
+                        backup: { type: string, maxLength: 253, description: "Name of the MySQLBackup under test. Retention and expiry do not delete it." }
+                        startTime: { type: string, format: date-time, description: "Start time." }
+                    lastResult:
+                      type: object
+                      required: [reason, message, endTime]
+                      description: Result of the most recent test.
+                      properties:
+                        reason: { type: string, enum: [Succeeded, NotStarted, RestoreFailed, CorruptData, AssertionFailed, AssertionInvalid, AssertionTimedOut], description: "Succeeded, or the kind of failure." }
+                        message: { type: string, maxLength: 4096, description: "Human-readable result." }
+                        endTime: { type: string, format: date-time, description: "Completion time." }
+                    lastSuccess:
+                      type: object
+                      required: [backup, endTime, recoverySeconds]
+                      description: The most recent successful test.
+                      properties:
+                        backup: { type: string, maxLength: 253, description: "Name of the MySQLBackup that was restored." }
+                        endTime: { type: string, format: date-time, description: "Completion time." }
+                        recoverySeconds: { type: integer, format: int64, description: "Time taken to download the backup, replay the binary logs and open the data." }
+                        restoredTo: { type: string, maxLength: 64, description: "Commit time of the last archived transaction in the restored data. Absent if only the backup was restored." }

@@ -32,6 +32,26 @@ export interface MySQLBackupScheduleSpecTemplate {
   readonly deletionPolicy?: "retain" | "delete";
 }
 
+/** A query that the restored data must satisfy. It can read only the application databases. */
+export interface MySQLBackupScheduleSpecRestoreTestAssertion {
+  /** One query that returns one row with one column. The test passes if the value is 1 (TRUE). */
+  readonly sql: string;
+  /** Default database of the query. If unset, table names must include their database. */
+  readonly database?: string;
+  /** Time limit of the query, at most 24h. Default: "5m". */
+  readonly timeout?: string;
+}
+
+/** Regularly restores the latest backup and the archived binary logs onto a temporary volume, checks the data and deletes the volume. The cluster is not affected. */
+export interface MySQLBackupScheduleSpecRestoreTest {
+  /** If false, no restore tests run, and a running one is cancelled. Default: true. */
+  readonly enabled?: boolean;
+  /** Schedule of the tests in cron format, in spec.timeZone. For example, 0 6 * * 0 runs every Sunday at 06:00. */
+  readonly schedule: string;
+  /** A query that the restored data must satisfy. It can read only the application databases. */
+  readonly assertion?: MySQLBackupScheduleSpecRestoreTestAssertion;
+}
+
 /** Schedule, backup settings and retention policy. */
 export interface MySQLBackupScheduleSpec {
   /** Name of the MySQLCluster. Immutable. */
@@ -54,6 +74,8 @@ export interface MySQLBackupScheduleSpec {
   readonly keep?: MySQLBackupScheduleSpecKeep;
   /** Template for the MySQLBackups that this schedule creates. The fields have the same meaning as in MySQLBackup. */
   readonly template?: MySQLBackupScheduleSpecTemplate;
+  /** Regularly restores the latest backup and the archived binary logs onto a temporary volume, checks the data and deletes the volume. The cluster is not affected. */
+  readonly restoreTest?: MySQLBackupScheduleSpecRestoreTest;
 }
 
 export interface MySQLBackupScheduleStatusConditionsItem {
@@ -71,6 +93,65 @@ export interface MySQLBackupScheduleStatusConditionsItem {
   readonly observedGeneration?: number;
 }
 
+/** The test in progress. */
+export interface MySQLBackupScheduleStatusRestoreTestCurrent {
+  /** Name of the MySQLBackup under test. Retention and expiry do not delete it. */
+  readonly backup: string;
+  /** Start time. */
+  readonly startTime: string;
+}
+
+/** Result of the most recent test. */
+export interface MySQLBackupScheduleStatusRestoreTestLastResult {
+  /** Succeeded, or the kind of failure. */
+  readonly reason:
+    | "Succeeded"
+    | "NotStarted"
+    | "RestoreFailed"
+    | "CorruptData"
+    | "AssertionFailed"
+    | "AssertionInvalid"
+    | "AssertionTimedOut";
+  /** Human-readable result. */
+  readonly message: string;
+  /** Completion time. */
+  readonly endTime: string;
+}
+
+/** The most recent successful test. */
+export interface MySQLBackupScheduleStatusRestoreTestLastSuccess {
+  /** Name of the MySQLBackup that was restored. */
+  readonly backup: string;
+  /** Completion time. */
+  readonly endTime: string;
+  /** Time taken to download the backup, replay the binary logs and open the data. */
+  readonly recoverySeconds: number;
+  /** Commit time of the last archived transaction in the restored data. Absent if only the backup was restored. */
+  readonly restoredTo?: string;
+}
+
+/** State and results of the restore tests. Absent unless spec.restoreTest is enabled. */
+export interface MySQLBackupScheduleStatusRestoreTest {
+  /** Current phase. The message gives details. */
+  readonly phase?: "Scheduled" | "Pending" | "Running" | "CleaningUp" | "Suspended" | "Invalid";
+  /** Progress of the current test, or the reason why it cannot start. */
+  readonly message?: string;
+  /** The metadata.generation that this status describes. */
+  readonly observedGeneration?: number;
+  /** Value of the annotation porpoise.dev/test-restore that last requested a test. */
+  readonly observedRequest?: string;
+  /** Time at which the tests were enabled or resumed. */
+  readonly activeSince?: string;
+  /** Time at which the next test will start. */
+  readonly nextRun?: string;
+  /** The test in progress. */
+  readonly current?: MySQLBackupScheduleStatusRestoreTestCurrent;
+  /** Result of the most recent test. */
+  readonly lastResult?: MySQLBackupScheduleStatusRestoreTestLastResult;
+  /** The most recent successful test. */
+  readonly lastSuccess?: MySQLBackupScheduleStatusRestoreTestLastSuccess;
+}
+
 /** Observed state of the schedule. Read-only. */
 export interface MySQLBackupScheduleStatus {
   /** Current phase. The conditions give details. */
@@ -85,6 +166,8 @@ export interface MySQLBackupScheduleStatus {
   readonly nextRun?: string;
   /** Time of the last successful backup. */
   readonly lastSuccess?: string;
+  /** State and results of the restore tests. Absent unless spec.restoreTest is enabled. */
+  readonly restoreTest?: MySQLBackupScheduleStatusRestoreTest;
 }
 
 /** MySQLBackupScheduleSpecTemplate with the schema's defaults filled in. */

@@ -56,6 +56,8 @@ export const ANNOTATION = {
   discard: "porpoise.dev/discard",
   /** Like `rotate`, but for the certificates that the CA signs. */
   rotateCertificates: "porpoise.dev/rotate-certificates",
+  /** On a MySQLBackupSchedule: each new value requests one restore test. */
+  testRestore: "porpoise.dev/test-restore",
   /** On the data EndpointSlices: the term whose leader wrote them. */
   term: "porpoise.dev/term",
   /** On a StatefulSet: the last `kubectl rollout restart` that has been handled, or "never". */

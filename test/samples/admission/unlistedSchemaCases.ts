@@ -294,6 +294,16 @@ const OTHERS: readonly AdmissionCase[] = [
     "spec.timeZone: must be the name of a time zone; got Berlin, Germany. Use a value such as Europe/Berlin.",
   ),
   buildRejection(
+    schedule({ restoreTest: { schedule: "@weekly" } }),
+    "spec.restoreTest.schedule: must be minute, hour, day, month and weekday in numbers; got @weekly. Use a value such as 0 6 * * 0.",
+  ),
+  ...["25h", "1d"].map((timeout) =>
+    buildRejection(
+      schedule({ restoreTest: { schedule: "0 6 * * 0", assertion: { sql: "SELECT 1", timeout } } }),
+      `spec.restoreTest.assertion.timeout: must be a whole number of s, m or h, at most 24h; got ${timeout}. Use a value such as 5m.`,
+    ),
+  ),
+  buildRejection(
     schedule({ startDeadline: "2 hours" }),
     "spec.startDeadline: must be a whole number of s, m, h or d; got 2 hours. Use a value such as 2h.",
   ),
