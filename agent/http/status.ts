@@ -3,6 +3,7 @@ import { getInstanceName } from "../../api/kinds/names";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { AGENT_SAFETY_LEVEL } from "../../api/wire/safetyFixes";
+import { describeCloneProgress } from "../mysqld/cloneProgress";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { MemberHistory } from "../topology/history";
 import { isElectedLeader, type MemberSummary, type TopologyStatusReport } from "../topology/member";
@@ -53,13 +54,14 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     unwritableTables: snapshot.unwritableTables,
     peers: report.peers,
     ready: input.ready,
-    phase: input.foreign ?? report.phase,
+    phase: input.foreign ?? `${report.phase}${describeCloneProgress(snapshot.clone)}`,
     crowd: snapshot.crowd,
     cause: report.cause,
     causeReason: report.cause === undefined ? undefined : (snapshot.startErrorReason ?? "Other"),
     startupFailure: snapshot.startupFailure,
     unpublished: input.unpublished,
     mysqld: report.mysqld,
+    clone: snapshot.clone,
     mysqlVersion: snapshot.version,
     ports: buildPortStatus(snapshot),
     certificates: { ...snapshot.certificates, agent: input.certificates },

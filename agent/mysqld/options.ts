@@ -128,7 +128,7 @@ export interface MysqldLimits {
   readonly followMs: number;
   /** The maximum number of transactions that an empty member replays. Beyond that, a clone is faster. */
   readonly replayTransactions: number;
-  /** A clone fails if it transfers nothing for this long. A waiting commit can block the donor. */
+  /** A clone fails if it makes no progress for this long. A waiting commit can block the donor. */
   readonly cloneStallMs: number;
   readonly observeMs: number;
   readonly monitorMs: number;

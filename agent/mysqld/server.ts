@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { MemberId } from "../topology/member";
 import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
 import { AuditExcludedLogins } from "./auditExclusions";
+import type { CloneProgress } from "./cloneProgress";
 import { renderMyCnf, getMysqldTmpdir } from "./config";
 import { filterUserMyCnf } from "./filterUserConfig";
 import type { MemberStatus, TablespaceEncryption } from "../../api/wire/memberStatus";
@@ -137,6 +138,10 @@ export class MysqldServer {
   source: MemberId | undefined;
   /** The configured replication delay of a delayed read replica. */
   delayMs = 0;
+  /** Set while this member receives a clone. */
+  cloneProgress: CloneProgress | undefined;
+  /** The number of clones that were aborted for lack of progress since one last succeeded. */
+  stalledClones = 0;
   private readonly sessions = new Map<string, MysqlSession>();
   private persistentSessions: readonly string[] = PERSISTENT_SESSIONS_BY_ROLE.replica;
   private readonly idleTimer = setInterval(

@@ -9,6 +9,7 @@ import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import type { DesiredAccounts } from "../../api/wire/users";
 import { watchMysqldCertificates } from "../mysqld/certificate";
+import { buildCloneStatus } from "../mysqld/cloneProgress";
 import { EventSchedulerManager } from "../mysqld/eventScheduler";
 import { explainAsApplicationUser, type ExplainResult } from "../mysqld/explain";
 import { readAgentUsernames } from "../mysqld/gate";
@@ -182,6 +183,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       },
       startupFailure,
       startErrorReason: this.server.startErrorReason,
+      clone: this.server.cloneProgress && buildCloneStatus(this.server.cloneProgress),
       site: this.site.status,
       reservedNames: openTerm === undefined || names.length === 0 ? undefined : names,
     };

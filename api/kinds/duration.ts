@@ -19,6 +19,12 @@ export function parseDurationMs(text: string | number): number {
   return ms;
 }
 
+/** Formats an estimate: "40 s", "12 min", "5 h". */
+export function formatApproximateDuration(seconds: number): string {
+  if (seconds < 90) return `${Math.max(1, Math.round(seconds))} s`;
+  return seconds < 5_400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
+}
+
 /** Uses the largest unit that gives an integer: "150ms", "10s", "2m". Negative values become zero. */
 export function formatDuration(milliseconds: number): string {
   const whole = Math.max(0, Math.round(milliseconds));

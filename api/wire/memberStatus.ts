@@ -130,6 +130,17 @@ export type FailoverRecord = InferMessage<typeof FAILOVER_RECORD>;
 const EXTERNAL_ACKNOWLEDGER = objectSchema({ user: stringSchema, host: stringSchema, at: stringSchema });
 export type ExternalAcknowledger = InferMessage<typeof EXTERNAL_ACKNOWLEDGER>;
 
+/** The progress of a clone on its recipient. It is empty if the Performance Schema is off. */
+const MEMBER_CLONE_STATUS = objectSchema({
+  /** The stage in `performance_schema.clone_progress`, such as "FILE COPY". */
+  stage: maybe(stringSchema),
+  copiedBytes: maybe(numberSchema),
+  /** MySQL's estimate, which grows with each stage. */
+  totalBytes: maybe(numberSchema),
+  remainingSeconds: maybe(numberSchema),
+});
+export type MemberCloneStatus = InferMessage<typeof MEMBER_CLONE_STATUS>;
+
 export const MEMBER_STATUS_SCHEMA = objectSchema({
   /** Instance name, e.g. "shop-0". */
   name: stringSchema,
@@ -210,6 +221,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   /** A complete clause that is set while a connection limit is reached. */
   crowd: maybe(stringSchema),
   mysqld: openEnumSchema<MysqldState>(),
+  /** Set while the member receives a clone. Agents up to 0.3.0 omit this. */
+  clone: maybe(MEMBER_CLONE_STATUS),
   mysqlVersion: maybe(stringSchema),
   /**
    * The port on which other members connect to this mysqld, and the port that it replicates from. 0.1.0 omits

@@ -1,5 +1,6 @@
 /** Estimates the size and duration of cloning data to members. */
 import { getCloneBandwidthMibPerS, type CloneDonorRole } from "../../api/mysql/clone";
+import { formatApproximateDuration } from "../../api/kinds/duration";
 import type { MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 
@@ -40,9 +41,4 @@ export function formatCloneEstimate({
       ? `about ${formatApproximateDuration(bytes / MIB / speed)}${each} at ${speed} MiB/s`
       : "as fast as disks and network allow";
   return `up to ${formatQuantity(bytes)}${each}, ${time}`;
-}
-
-function formatApproximateDuration(seconds: number): string {
-  if (seconds < 90) return `${Math.max(1, Math.round(seconds))} s`;
-  return seconds < 5_400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
 }

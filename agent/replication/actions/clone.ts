@@ -2,9 +2,9 @@
  * Replaces a member's data with a donor's, under a new server UUID. The old data is dropped when the transfer
  * starts.
  */
-import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { escape } from "mysql2";
+import { computeBackoffMs } from "../../../lib/backoff";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import type { GtidText } from "../../../api/mysql/gtid";
 import {
@@ -15,6 +15,8 @@ import {
 } from "../../raft/logComparison";
 import type { MemberId, RaftTerm, MysqldAction, MysqldActionEvent } from "../../raft/types";
 import { bootMysqld, bootMysqldForClone, removeDoublewriteFiles, resetServerUuid } from "../../mysqld/boot";
+import { readCloneSample, updateCloneProgress } from "../../mysqld/cloneProgress";
+import { sleep } from "../../sleep";
 import { computeCloneLimitOptions } from "../cloneLimits";
 import type { ManagedMysqldOptions } from "../../mysqld/options";
 import { queryPeerGtids } from "../peerMysqld";
@@ -33,6 +35,11 @@ const RESTART_FAILED = 3707;
 /** The donor's error 3634, which MySQL quotes in the recipient's error 3862. */
 const DONOR_BUSY = /Too many concurrent clone operations/;
 const POLL_MS = 500;
+/**
+ * The recipient cannot see the donor's preparation, which takes longer the more tables there are. The timeout
+ * therefore doubles after each stall, up to this limit.
+ */
+const MAX_STALL_MS = 900_000;
 
 export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, action) => {
   const { server, term } = context;
@@ -184,16 +191,20 @@ async function runClone(server: MysqldServer, action: CloneAction, last: RaftTer
   const ssl = options.paths.agentTls === undefined ? "" : " REQUIRE SSL";
   // After mysqld has dropped the old data, it pauses for as long as the user set.
   const { pause } = await session.row("SELECT @@clone_delay_after_data_drop pause");
-  const stalled = watchForStall(server, server.limits.cloneStallMs + 1_000 * Number(pause));
+  const backoff = { initialMs: server.limits.cloneStallMs, maxMs: MAX_STALL_MS };
+  const stallMs = computeBackoffMs(backoff, server.stalledClones) + 1_000 * Number(pause);
+  const ended = new AbortController();
   try {
     const statement = session.query(`CLONE INSTANCE FROM ${from} IDENTIFIED BY ${escape(password)}${ssl}`);
-    await Promise.race([statement, stalled.failed]);
+    await Promise.race([statement, watchProgress(server, stallMs, ended.signal)]);
   } catch (error) {
     if (!isComplete(error))
       throw new Error(`failed to clone from ${donor}: ${getErrorMessage(error)}`, { cause: error });
   } finally {
-    stalled.end();
+    ended.abort();
+    server.cloneProgress = undefined;
   }
+  server.stalledClones = 0;
 }
 
 /**
@@ -223,44 +234,17 @@ const isComplete = (error: unknown): boolean => getMysqlErrorNumber(error) === R
  * Rejects if the clone makes no progress for `stallMs`. A waiting commit can block the donor (mysql.md,
  * Clone).
  */
-function watchForStall(
-  server: MysqldServer,
-  stallMs: number,
-): { readonly failed: Promise<never>; end(): void } {
-  let last = "";
-  let progressAt = performance.now();
-  let timer: NodeJS.Timeout | undefined;
-  const failed = new Promise<never>((_, reject) => {
-    timer = setInterval(() => {
-      void readProgress(server).then((now) => {
-        if (now !== last) [last, progressAt] = [now, performance.now()];
-        if (performance.now() - progressAt < stallMs) return;
-        const error = new Error(
-          `no data was transferred for ${stallMs / 1_000} s; a commit that is waiting on the donor may be blocking the clone`,
-        );
-        server.session("clone").abort(error);
-        reject(error);
-      });
-    }, POLL_MS);
-  });
-  return { failed, end: () => clearInterval(timer) };
-}
-
-async function readProgress(server: MysqldServer): Promise<string> {
-  const sql = "SELECT GROUP_CONCAT(state) states, SUM(data) data FROM performance_schema.clone_progress";
-  const row = await server
-    .session("control")
-    .row(sql, POLL_MS)
-    .catch(() => undefined);
-  if (row === undefined) return "";
-  // Without the Performance Schema, use the bytes that mysqld has written instead.
-  return row["states"] === null
-    ? readWrittenMib(server.runningPid)
-    : `${String(row["states"])} ${String(row["data"])}`;
-}
-
-/** Rounds down to whole MiB, because even an idle mysqld writes a little. */
-async function readWrittenMib(pid: number | undefined): Promise<string> {
-  const text = await readFile(`/proc/${pid}/io`, "utf8").catch(() => "");
-  return `${Math.floor(Number(/^wchar: (\d+)$/m.exec(text)?.[1] ?? 0) / 2 ** 20)} MiB`;
+async function watchProgress(server: MysqldServer, stallMs: number, ended: AbortSignal): Promise<void> {
+  for (; !ended.aborted; await sleep(POLL_MS)) {
+    const sample = await readCloneSample(server.session("control"), server.runningPid);
+    if (ended.aborted) return;
+    server.cloneProgress = updateCloneProgress(server.cloneProgress, sample);
+    if (sample.at - server.cloneProgress.last.at < stallMs) continue;
+    server.stalledClones += 1;
+    const error = new Error(
+      `the clone made no progress for ${stallMs / 1_000} s; a commit that is waiting on the donor may be blocking it`,
+    );
+    server.session("clone").abort(error);
+    throw error;
+  }
 }
