@@ -2,6 +2,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { DataVerificationReport } from "../../api/wire/verification";
 import type { SqlRow } from "../mysqld/session";
+import { sleep } from "../sleep";
+import { withTimeout } from "../timeout";
 import { createDataVerifier } from "./job";
 
 const ID = { type: "bigint", whole: "bigint", extra: "", position: 1, prefix: null, bytes: "16384" };
@@ -76,3 +78,24 @@ test.each([
     expect(verification.handle(request)).toMatchObject({ done: true, tables });
   },
 );
+
+test("waits for a list of tables that takes minutes to read", async () => {
+  const read = async (sql: string): Promise<SqlRow[]> => {
+    if (!sql.includes("lower_case")) return [];
+    await sleep(300_000);
+    return [{ db: "app", name: "t" }];
+  };
+  const verification = createDataVerifier({
+    self: "shop-0",
+    reader: {
+      runBatch: (all, limitMs) =>
+        withTimeout(Promise.all(all.map(read)), limitMs, () => new Error("timed out")),
+    },
+    others: () => ({ names: [], ask: async () => ({}) }),
+    leads: () => true,
+    now: () => Date.now(),
+  });
+  verification.handle({ id: "same" });
+  await vi.advanceTimersByTimeAsync(301_000);
+  expect(verification.handle({ id: "same" })).toMatchObject({ done: true, tables: 1 });
+});

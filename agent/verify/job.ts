@@ -63,6 +63,8 @@ const MAX_UNCHUNKED_TABLE_BYTES = 32 * 1024 ** 2;
 /** Further findings in the same table add no information. */
 const MAX_FINDINGS_PER_TABLE = 5;
 const QUERY_TIMEOUT_MS = 10_000;
+/** Listing takes longer the more tables there are, so it gets as long as an operation may show no progress. */
+const LIST_TIMEOUT_MS = 3_600_000;
 
 const SYSTEM_DATABASES = ["mysql", "sys", "performance_schema", "information_schema", "porpoise"];
 
@@ -163,7 +165,7 @@ class VerificationJob {
 
   private async listTables(): Promise<readonly { readonly db: string; readonly name: string }[]> {
     const { databases, excludedTables } = this.wanted;
-    const [rows = []] = await this.reader.runBatch([buildTablesQuery(databases)], QUERY_TIMEOUT_MS);
+    const [rows = []] = await this.reader.runBatch([buildTablesQuery(databases)], LIST_TIMEOUT_MS);
     const scope = {
       exclude: { tables: excludedTables },
       lowerCaseTableNames: String(rows[0]?.["lower_case"]),
