@@ -48,3 +48,22 @@ test("enforces the option values that agents and replicas depend on", () => {
     computeEffectiveOptions({ binlog_expire_logs_seconds }, 2 ** 30)["binlog_expire_logs_seconds"];
   expect([kept(0), kept(1), kept(600), kept(86_400)]).toEqual(["0", "600", "600", "86400"]);
 });
+
+test.each([
+  { gib: 8, expected: [undefined, undefined, undefined] },
+  { gib: 16, expected: ["8", "8000", "4000"] },
+  { gib: 512, expected: ["16", "64000", "32000"] },
+])("sizes the applier and the table caches for $gib GiB without a restart", ({ gib, expected }) => {
+  const online = selectDynamicOptions(computeEffectiveOptions({}, gib * 2 ** 30));
+  const names = ["replica_parallel_workers", "table_open_cache", "table_definition_cache"];
+  expect(names.map((name) => online[name])).toEqual(expected);
+});
+
+test("a size that the user set under another spelling is not overridden by a default", () => {
+  const options = computeEffectiveOptions(
+    { slave_parallel_workers: 2, "loose-table-open-cache": 9 },
+    2 ** 36,
+  );
+  expect(options).not.toHaveProperty("replica_parallel_workers");
+  expect(options).not.toHaveProperty("table_open_cache");
+});

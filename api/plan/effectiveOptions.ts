@@ -5,7 +5,7 @@
 import { MYSQL_ADMIN_PORT } from "../wire/agent";
 import { getEnforcedConfigValue } from "../mysql/enforcedOptions";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
-import { canonicaliseOptionName, findMysqlOptionInfo } from "../mysql/options";
+import { canonicaliseOptionName, findMysqlOptionInfo, toBareOptionName } from "../mysql/options";
 import { parseMysqlSize } from "../kinds/quantity";
 import { deriveMysqlLogOptions } from "./logs";
 import { isIgnoredLegacyOption } from "../mysql/reservedOptions";
@@ -34,6 +34,26 @@ export function computeDefaultOptions(memoryBytes: number): MyCnfOptions {
     max_connections: String(Math.round(clamp((memoryBytes / GIB) * 100, 50, 1000))),
     temptable_max_ram: String(floorToMib(clamp(memoryBytes / 16, 16 * MIB, GIB))),
   };
+}
+
+/** Four applier workers and MySQL's default table caches suit a container with up to this much memory. */
+const BASE_MEMORY_BYTES = 8 * GIB;
+
+/**
+ * Returns the options that grow in proportion to the memory beyond that. All are dynamic, so a change restarts
+ * nothing. The workers have a low cap because a failover waits for each of them to stop.
+ */
+function computeLargeInstanceOptions(memoryBytes: number, requested: MyCnfOptions): MyCnfOptions {
+  const factor = memoryBytes / BASE_MEMORY_BYTES;
+  if (factor <= 1) return {};
+  const scale = (base: number, max: number): string => String(Math.min(max, Math.floor(base * factor)));
+  const options = {
+    replica_parallel_workers: scale(4, 16),
+    table_definition_cache: scale(2_000, 32_000),
+    table_open_cache: scale(4_000, 64_000),
+  };
+  const named = Object.keys(requested).map((name) => toBareOptionName(name).replace(/^slave_/, "replica_"));
+  return Object.fromEntries(Object.entries(options).filter(([name]) => !named.includes(name)));
 }
 
 /** When clients are served an externally issued certificate, members replicate over a separate port. */
@@ -81,7 +101,12 @@ export function computeEffectiveOptions(
     return [canonicaliseOptionName(name), getEnforcedConfigValue(name, text) ?? text];
   });
   const requested = Object.fromEntries(user) as MyCnfOptions;
-  const all = { ...computeDefaultOptions(memoryBytes), ...deriveCharacterSetOption(requested), ...requested };
+  const all = {
+    ...computeDefaultOptions(memoryBytes),
+    ...computeLargeInstanceOptions(memoryBytes, requested),
+    ...deriveCharacterSetOption(requested),
+    ...requested,
+  };
   return Object.fromEntries(Object.entries(all).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
