@@ -317,7 +317,7 @@ spec:
                       {
                         type: boolean,
                         default: false,
-                        description: "If true, the operation changes nothing and only lists the options, accounts and stored programs that block the upgrade.",
+                        description: "If true, the operation does not upgrade and only lists the options, accounts and schema objects that block the upgrade.",
                       }
                 reconfigure:
                   type: object

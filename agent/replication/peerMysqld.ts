@@ -11,12 +11,13 @@ import { withTimeout } from "../timeout";
 import { parseOwnedGtids } from "./gtidSets";
 
 const QUERY_TIMEOUT_MS = 5_000;
-const GTIDS_QUERY = "SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed";
+const GTIDS_QUERY = "SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed, @@version version";
 
 interface PeerGtids {
   readonly executed: GtidText;
   /** The transactions in progress. A commit that is waiting for an acknowledgement appears only here. */
   readonly owned: GtidText;
+  readonly version: string;
   /** The replication password that the peer accepted. Members see a changed Secret at different times. */
   readonly password: string;
 }
@@ -59,8 +60,8 @@ async function queryWithAccount(
       QUERY_TIMEOUT_MS,
       () => new Error(`the member's mysqld did not respond within ${QUERY_TIMEOUT_MS} ms`),
     );
-    const [{ executed = "", owned = "" } = {}] = rows as { executed?: string; owned?: string }[];
-    return { executed, owned: parseOwnedGtids(owned), password };
+    const [{ executed = "", owned = "", version = "" } = {}] = rows as Partial<Record<string, string>>[];
+    return { executed, owned: parseOwnedGtids(owned), version, password };
   } finally {
     connection.destroy();
   }

@@ -36,7 +36,7 @@ export interface MySQLOperationSpecUpgrade {
   readonly version: string;
   /** MySQL image of the target version, for a cluster that sets spec.image. It is written to the cluster together with the version. */
   readonly image?: string;
-  /** If true, the operation changes nothing and only lists the options, accounts and stored programs that block the upgrade. Default: false. */
+  /** If true, the operation does not upgrade and only lists the options, accounts and schema objects that block the upgrade. Default: false. */
   readonly checkOnly?: boolean;
 }
 

@@ -26,6 +26,7 @@ const FILES = {
     "test/process/long/backup/inPlaceRestore.test.ts",
     "test/process/long/monitoring/applierProblems.test.ts",
     "test/process/long/updates/upgradeRollback.test.ts",
+    "test/process/long/updates/upgradePath.test.ts",
   ],
 } as const;
 

@@ -7,6 +7,7 @@ import { escape } from "mysql2";
 import { computeBackoffMs } from "../../../lib/backoff";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import type { GtidText } from "../../../api/mysql/gtid";
+import { compareSeries } from "../../../api/mysql/versions";
 import {
   containsGtidText,
   findLastBarrierTerm,
@@ -18,7 +19,6 @@ import { bootMysqld, bootMysqldForClone, removeDoublewriteFiles, resetServerUuid
 import { readCloneSample, updateCloneProgress } from "../../mysqld/cloneProgress";
 import { sleep } from "../../sleep";
 import { computeCloneLimitOptions } from "../cloneLimits";
-import type { ManagedMysqldOptions } from "../../mysqld/options";
 import { queryPeerGtids } from "../peerMysqld";
 import type { MysqldServer } from "../../mysqld/server";
 import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../mysqld/session";
@@ -113,14 +113,18 @@ class NoDonorError extends Error {}
  * NoDonorError
  */
 async function selectDonor(
-  options: ManagedMysqldOptions,
+  server: MysqldServer,
   { donor, leader, clusterId }: CloneAction,
   last: RaftTerm,
 ): Promise<{ readonly donor: MemberId; readonly password: string }> {
   const refusals: string[] = [];
   for (const member of new Set([donor, leader])) {
     try {
-      const { executed, password } = await queryPeerGtids(options, member);
+      const { executed, version, password } = await queryPeerGtids(server.options, member);
+      // MySQL clones only within a series, and during an upgrade or its rollback the members differ.
+      const { own } = await server.session("clone").row("SELECT @@version own");
+      if (compareSeries(version, String(own)) !== 0)
+        throw new Error(`it runs MySQL ${version}, but this member runs ${String(own)}`);
       const has = findLastBarrierTerm(executed, clusterId);
       if (has >= last) return { donor: member, password };
       refusals.push(
@@ -170,7 +174,7 @@ async function startOnClonedData(server: MysqldServer): Promise<void> {
 /** @param last the donor must have a transaction from this term or a later one */
 async function runClone(server: MysqldServer, action: CloneAction, last: RaftTerm): Promise<void> {
   const { options } = server;
-  const { donor, password } = await selectDonor(options, action, last);
+  const { donor, password } = await selectDonor(server, action, last);
   const session = server.session("clone");
   const known = options.locate(donor);
   // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).

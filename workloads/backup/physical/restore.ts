@@ -185,9 +185,10 @@ async function planRestore(
   config: RestoreJobConfig,
   { around: dependencies, key }: StoreAccess,
 ): Promise<RestorePlan> {
-  const { store } = dependencies;
+  const { store, signal } = dependencies;
   if (config.to) {
-    const way = await planBinlogReplay(config, { store, key, signal: dependencies.signal });
+    const serverVersion = await readMysqldBinaryVersion(buildJobMysqldConfig(config, signal));
+    const way = await planBinlogReplay(config, { store, key, signal, serverVersion });
     const { base, gtids, restoredTo } = way.plan;
     const restorePlan = { ...base, way, gtids: formatGtidSet(gtids) };
     return { ...restorePlan, ...(restoredTo !== undefined && { restoredTo }) };

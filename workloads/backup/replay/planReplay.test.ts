@@ -27,7 +27,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 const put = (key: string, value: object): Promise<void> =>
   store.put(key, Readable.from([Buffer.from(JSON.stringify(value))]));
 
-async function backUp(path: string, endedAt: Date, key?: Buffer): Promise<void> {
+async function backUp(path: string, endedAt: Date, key?: Buffer, version = "9.7.4"): Promise<void> {
   const part = { name: formatBackupPartName(0), bytes: 2, sha256: "0".repeat(64) };
   const manifest: BackupManifest = {
     format: 1,
@@ -36,7 +36,7 @@ async function backUp(path: string, endedAt: Date, key?: Buffer): Promise<void> 
     namespace: "retail",
     backup: "nightly",
     gtids: GTIDS,
-    version: "9.7.4",
+    version,
     source: "shop-1",
     begunAt: endedAt.toISOString(),
     endedAt: endedAt.toISOString(),
@@ -69,6 +69,17 @@ test("waits for the archive to reach a very recent target time", async () => {
   setTimeout(() => void writeCheckpoint(new Date()), 1_000);
   expect((await finding).plan).toMatchObject({ base: { path: PATH }, pieces: [] });
 }, 30_000);
+
+test("passes over a backup that a replica made during an upgrade that was rolled back", async () => {
+  await backUp(PATH, ago(600), undefined, "8.0.33");
+  await backUp(`${ID}/base/20261122T023000Z-4b0c1a5e`, ago(300), undefined, "8.4.2");
+  await writeCheckpoint(ago(0));
+  const { plan } = await planBinlogReplay(
+    { store: { kind: "directory", path: directory }, path: ID, to: { latest: true }, data: "/data" },
+    { store, key: undefined, signal: AbortSignal.timeout(50_000), serverVersion: "8.0.33" },
+  );
+  expect(plan.base.path).toBe(PATH);
+});
 
 test("does not wait for an archive that stopped long ago", async () => {
   await backUp(PATH, ago(6_000));

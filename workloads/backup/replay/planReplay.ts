@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { RestoreJobConfig, RestoreTarget } from "../../../api/wire/backups";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { parseGtidSet } from "../../../api/mysql/gtid";
+import { compareSeries } from "../../../api/mysql/versions";
 import { verifyManifestSignature, BackupKeyError } from "../catalog/encryption";
 import { getClusterBackupFolder, isSingleBackupPath, describeMissingBackupParts } from "../catalog/layout";
 import { InvalidManifestError } from "../catalog/manifest";
@@ -30,6 +31,8 @@ interface StoreAccess {
   readonly store: BackupObjectStore;
   readonly key: Buffer | undefined;
   readonly signal: AbortSignal;
+  /** The version of the mysqld that will open the backup. */
+  readonly serverVersion?: string;
 }
 
 /**
@@ -104,9 +107,12 @@ async function listCandidates(
   if (isSingleBackupPath(path)) return { paths: [path], read: (one) => readBackup(one, access) };
   const read = async (one: string): Promise<StoredPhysicalBackup | UnusableBackup> => {
     const found = await readBackup(one, access);
+    if ("problem" in found) return found;
+    const { version, snapshot } = found.manifest;
+    if (compareSeries(version, access.serverVersion ?? version) > 0)
+      return { problem: `backup ${one} is from MySQL ${version} and needs a cluster of that release series` };
     // A snapshot cannot be chosen here, because its volume must be mounted before the Job starts.
-    const isSnapshot = !("problem" in found) && found.manifest.snapshot !== undefined;
-    return isSnapshot
+    return snapshot !== undefined
       ? {
           problem: `backup ${one} is a volume snapshot, which must be restored by the name of its MySQLBackup`,
         }

@@ -1,6 +1,6 @@
 /**
  * The upgrade operation from 8.0 to 8.4, decided by the real controller on three real instances: a refusal, a
- * rollback after a replica's data were converted, and a success. Only Kubernetes is simulated. It runs with
+ * rollback after the replicas' data were converted, and a success. Only Kubernetes is simulated. It runs with
  * `MYSQL=8.0`.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -14,7 +14,7 @@ describe.runIf(TESTED_MYSQL_SERIES === "8.0")("the upgrade operation from 8.0 to
   const upgrade = { type: "upgrade", timeout: "1h", upgrade: { version: "8.4" } } as const;
 
   beforeAll(async () => {
-    driver = await UpgradeDriver.start(147, { update: { canary: 1 } });
+    driver = await UpgradeDriver.start(147, { update: { primary: "manual" } });
     world = driver.world;
   }, 600_000);
   afterAll(() => driver.cluster.close());
@@ -29,24 +29,30 @@ describe.runIf(TESTED_MYSQL_SERIES === "8.0")("the upgrade operation from 8.0 to
     await driver.runOnPrimary("ALTER USER legacy IDENTIFIED WITH caching_sha2_password BY 'Legacy-1'");
   });
 
-  test("is rolled back after a replica was converted, and the advised rebuild restores that replica", async () => {
+  test("is rolled back after both replicas were converted, and a rebuild in any order restores them", async () => {
     world.createOperation("cancelled", upgrade);
-    await driver.reconcileUntil("the first replica", () =>
-      world.steps("cancelled").includes("restart the first instance Succeeded"),
+    await driver.reconcileUntil("both replicas", async () => {
+      const instances = await driver.readInstances().catch(() => []);
+      return instances.filter(({ version }) => version === "8.4.2").length === 2;
+    });
+    const primary = await driver.waitForPrimary();
+    // Purging the binary logs forces a clone, for which the replica that still runs 8.4 is no donor.
+    await primary.sql("FLUSH BINARY LOGS");
+    await primary.sql("INSERT INTO app.sales VALUES (2)");
+    await driver.reconcileUntil("the row", async () =>
+      (await driver.readInstances()).every(({ n }) => n === 2),
     );
-    await driver.runOnPrimary("INSERT INTO app.sales VALUES (2)");
-    expect((await driver.readInstances()).filter(({ version }) => version === "8.4.2")).toHaveLength(1);
+    await primary.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
     world.cancel("cancelled");
     const { result = "" } = await driver.finish("cancelled");
-    expect(result).toMatch(/^Cancelled\. Reverted spec\.version to 8\.0\..* rebuild shop-\d$/);
+    expect(result).toMatch(/^Cancelled\. Reverted spec\.version to 8\.0\..* rebuild shop-\d shop-\d$/);
     await driver.reconcileUntil("8.0 to refuse the converted data", () =>
       JSON.stringify(world.cluster().status).includes("Downgrade is not supported"),
     );
-    world.createOperation("rebuild", {
-      type: "rebuild",
-      rebuild: { instances: result.split(" ").slice(-1) },
-    });
+    const instances = result.split(" ").slice(-2).reverse();
+    world.createOperation("rebuild", { type: "rebuild", rebuild: { instances } });
     expect(await driver.finish("rebuild")).toMatchObject({ phase: "Succeeded" });
+    expect((await driver.cluster.events()).join("\n")).toContain(`${instances[1]} was cloned`);
     expect(await driver.readInstances()).toEqual(Array(3).fill({ version: "8.0.33", n: 2 }));
   });
 
