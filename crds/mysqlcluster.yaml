@@ -106,9 +106,6 @@ spec:
                 - rule: "self.topology != 'group' || !has(self.readReplicas) || size(self.readReplicas) == 0"
                   fieldPath: .readReplicas
                   message: "spec.readReplicas: requires topology raft or async; got group. Remove it."
-                - rule: "self.topology != 'group' || !has(self.encryption)"
-                  fieldPath: .encryption
-                  message: "spec.encryption: requires topology raft or async; got group. Remove it."
                 - rule: "self.topology != 'group' || !has(self.failover) || self.failover.auto"
                   fieldPath: .failover
                   message: >-

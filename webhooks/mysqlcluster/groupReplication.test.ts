@@ -19,8 +19,8 @@ const describeChange = (config: MySQLClusterSpec["config"]): string[] =>
     ),
   );
 
-test("a group may set its transaction size limit", () => {
-  expect(listErrors({ topology: "group", config: { [SIZE_LIMIT]: "512M" } })).toEqual([]);
+test.each(["8.4", "9.7"])("a group on MySQL %s may set its transaction size limit", (version) => {
+  expect(listErrors({ topology: "group", version, config: { [SIZE_LIMIT]: "512M" } })).toEqual([]);
 });
 
 test.each([

@@ -5,18 +5,18 @@ import { toBareOptionName } from "../../api/mysql/options";
 import { getMysqlSeriesName } from "../../api/mysql/versions";
 import type { ClusterAdmissionChange } from "./rule";
 
-/** Group Replication has been tested only with this series. */
-const SUPPORTED_SERIES = "9.7";
+/** Group Replication has been tested only with these series. */
+const SUPPORTED_SERIES = ["8.4", "9.7"];
 
 export function validateGroupReplication({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   const { topology, version } = applyClusterDefaults(next.spec);
   if (topology !== "group") return [];
   const problems: ValidationProblem[] = [];
-  if (getMysqlSeriesName(String(version)) !== SUPPORTED_SERIES)
+  if (!SUPPORTED_SERIES.includes(getMysqlSeriesName(version)))
     problems.push(
       rejectField(["spec", "version"], "Group Replication is not yet supported on this MySQL series", {
         got: String(version),
-        remedy: `Set "${SUPPORTED_SERIES}", or use topology raft.`,
+        remedy: `Set "${SUPPORTED_SERIES.join('" or "')}", or use topology raft.`,
       }),
     );
   if (next.spec.replicaOf !== undefined && next.spec.group?.multiPrimary === true)

@@ -61,11 +61,11 @@ const rows: Row[] = [
     next: buildShopCluster({
       topology: "group",
       instances: 2,
-      version: "8.4",
+      version: "8.0",
       bootstrap: { restore: { backup: "nightly" } },
     }),
     says: [
-      'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
+      'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
       "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "advice: with 2 instances, writes stop if either fails. Use 3 instances.",
       "plan: shop is restored from backup nightly, unless it has retained volumes",

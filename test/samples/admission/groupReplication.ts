@@ -4,8 +4,8 @@ import { clusterFixture, type AdmissionCase } from "./fixtures";
 /** The webhook rejects these requests. */
 export const GROUP_REPLICATION_CASES: readonly AdmissionCase[] = [
   {
-    create: clusterFixture({ topology: "group", version: "8.4" }),
-    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
+    create: clusterFixture({ topology: "group", version: "8.0" }),
+    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
   },
   {
     create: clusterFixture({ topology: "group", group: { writers: "all" } }),
@@ -36,8 +36,8 @@ export const GROUP_REPLICATION_REJECTION_ROWS = [
     says: "spec.witness: requires topology raft or async; got group. Remove it.",
   },
   {
-    what: "Group Replication on a series other than 9.7",
-    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
+    what: "Group Replication on MySQL 8.0",
+    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
   },
   {
     what: "`writers: all` in single-primary mode",
@@ -50,10 +50,6 @@ export const GROUP_REPLICATION_REJECTION_ROWS = [
   {
     what: "read replicas with Group Replication",
     says: "spec.readReplicas: requires topology raft or async; got group. Remove it.",
-  },
-  {
-    what: "encryption at rest with Group Replication",
-    says: "spec.encryption: requires topology raft or async; got group. Remove it.",
   },
   {
     what: "disabling automatic failover with Group Replication",

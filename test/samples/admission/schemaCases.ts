@@ -187,10 +187,6 @@ export const SCHEMA_REJECTION_CASES: readonly AdmissionCase[] = [
     says: "spec.readReplicas: requires topology raft or async; got group. Remove it.",
   },
   {
-    create: clusterFixture({ topology: "group", encryption: { keyring: { secretName: "vault" } } }),
-    says: "spec.encryption: requires topology raft or async; got group. Remove it.",
-  },
-  {
     create: clusterFixture({ topology: "group", failover: { auto: false } }),
     says: "spec.failover.auto: Group Replication always fails over automatically; got false. Remove it.",
   },

@@ -1,13 +1,17 @@
 /** Tests `topology: group` with three real members. `MYSQL=8.4` selects that series. */
+import { join } from "node:path";
 import { expect } from "vitest";
 import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
+import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import { waitUntil } from "../../../kit/waits";
 import { GROUP_TEST_CONFIG, startGroupCluster, testInNamespace } from "../../groupCluster";
+import { findFilesContainingText } from "../../plainTextSearch";
 import { ReconnectingWriters } from "../../reconnectingWriters";
 
 const SIZE_LIMIT = "group_replication_transaction_size_limit";
+const MARKER = "text-that-must-be-encrypted";
 const CREATE_NOTES = "CREATE TABLE notes (id INT AUTO_INCREMENT PRIMARY KEY, body LONGTEXT)";
-const INSERT_NOTE = "INSERT INTO notes (body) VALUES ('a note')";
+const INSERT_NOTE = `INSERT INTO notes (body) VALUES ('${MARKER}')`;
 const POLL = { timeout: 30_000, interval: 250 };
 
 async function runAsApplication(instance: LoopbackInstance, sql: string): Promise<void> {
@@ -85,4 +89,75 @@ testInNamespace(
       );
     await expectNotes(cluster, 4);
   },
+);
+
+testInNamespace("an encrypted group survives a lost primary, a clone and a total outage", async () => {
+  const { cluster, primary } = await startGroupCluster({ encryptionKey: "a key that is long enough" });
+  const expectEncrypted = async (notes: number): Promise<void> => {
+    await runAsApplication(await cluster.waitForPrimary(), INSERT_NOTE);
+    await expectNotes(cluster, notes);
+    for (const one of cluster.instances) {
+      expect(await findFilesContainingText(join(one.directory, "data"), MARKER)).toEqual([]);
+      await expect.poll(async () => (await one.status()).keyring?.tablespaces?.plain, POLL).toBe(0);
+    }
+  };
+  await runAsApplication(primary, CREATE_NOTES);
+  await expectEncrypted(1);
+
+  // Without the binary logs, the emptied member can only be cloned.
+  for (const one of cluster.instances) {
+    await one.sql("FLUSH LOCAL BINARY LOGS");
+    const [current] = await one.sql("SHOW BINARY LOG STATUS");
+    await one.sql(`PURGE BINARY LOGS TO '${String(current?.["File"])}'`);
+  }
+  const { term } = await primary.status();
+  await primary.wipe();
+  await cluster.putIntent({});
+  await cluster.waitForPrimary({ above: term, limitMs: 180_000 });
+  expect(await primary.sql("SELECT state state FROM performance_schema.clone_status")).toEqual([
+    { state: "Completed" },
+  ]);
+  await expectEncrypted(2);
+
+  // Each member rotates its master keys when it starts, and must still read its earlier logs.
+  const rotation = new Date().toISOString();
+  await cluster.putIntent({ keyRotation: rotation });
+  await Promise.all(cluster.instances.map((one) => one.end()));
+  await Promise.all(cluster.instances.map((one) => one.start()));
+  await expectEncrypted(3);
+  for (const one of cluster.instances) expect((await one.status()).keyring).toMatchObject({ rotation });
+});
+
+const NEWEST = prepareMysqlPackage("9.7");
+
+testInNamespace(
+  "a group is upgraded from 8.4 to 9.7 by restarting its primary last",
+  async () => {
+    const { cluster, primary } = await startGroupCluster();
+    await runAsApplication(primary, CREATE_NOTES);
+    await cluster.writeConfig({ ...GROUP_TEST_CONFIG, ...NEWEST.config });
+    const upgrade = async (instance: LoopbackInstance): Promise<void> => {
+      await instance.terminate();
+      instance.mysqld = NEWEST.command;
+      await instance.start();
+      await runAsApplication(await cluster.waitForPrimary({ limitMs: 180_000 }), INSERT_NOTE);
+    };
+    for (const one of cluster.instances) if (one !== primary) await upgrade(one);
+
+    const [other] = await primary.sql(
+      "SELECT member_id id FROM performance_schema.replication_group_members WHERE member_role = 'SECONDARY'",
+    );
+    await expect
+      .soft(primary.sql(`SELECT group_replication_set_as_primary('${String(other?.["id"])}')`))
+      .rejects.toThrow(/version/);
+    expect.soft((await requestSwitchover(primary)).body).toContain("oldest MySQL version");
+
+    await upgrade(primary);
+    await expectOnAllMembers(cluster, "@@version LIKE '9.7.%'", 1);
+    await expectNotes(cluster, 3);
+    expect((await (await cluster.waitForPrimary()).status()).lastFailover).toMatchObject({
+      reason: "transfer",
+    });
+  },
+  "8.4",
 );
