@@ -33,6 +33,8 @@ spec:
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
         - { name: Expires, type: string, jsonPath: .spec.expires, priority: 1, description: "Retention period after completion" }
         - { name: Location, type: string, jsonPath: .status.location, priority: 1, description: "Location of the backup data" }
+        - { name: Type, type: string, jsonPath: .status.type, priority: 1, description: "Whether a physical backup is full or differential" }
+        - { name: Base, type: string, jsonPath: .status.base.name, priority: 1, description: "Full backup that a differential backup depends on" }
       schema:
         openAPIV3Schema:
           type: object
@@ -80,6 +82,18 @@ spec:
                 - rule: has(self.deadline) == has(oldSelf.deadline) && (!has(self.deadline) || self.deadline == oldSelf.deadline)
                   fieldPath: .deadline
                   message: "spec.deadline: cannot be changed after creation. Create a new MySQLBackup."
+                - rule: has(self.type) == has(oldSelf.type) && (!has(self.type) || self.type == oldSelf.type)
+                  fieldPath: .type
+                  message: "spec.type: cannot be changed after creation. Create a new MySQLBackup."
+                - rule: has(self.fullEvery) == has(oldSelf.fullEvery) && (!has(self.fullEvery) || self.fullEvery == oldSelf.fullEvery)
+                  fieldPath: .fullEvery
+                  message: "spec.fullEvery: cannot be changed after creation. Create a new MySQLBackup."
+                - rule: "!has(self.type) || self.type == 'full' || !has(self.method) || self.method == 'clone'"
+                  fieldPath: .type
+                  message: "spec.type: differential and auto require method clone. Remove it, or set method: clone."
+                - rule: "!has(self.fullEvery) || has(self.type) && self.type == 'auto'"
+                  fieldPath: .fullEvery
+                  message: "spec.fullEvery: requires type auto. Remove it, or set type: auto."
                 - rule: "!has(self.databases) || self.method == 'dump'"
                   fieldPath: .databases
                   messageExpression: >-
@@ -125,6 +139,22 @@ spec:
                     on it. dump takes a logical backup (SQL statements per database) that any MySQL server can load.
                     snapshot takes and verifies a VolumeSnapshot of a replica's volume, and falls back to clone if the
                     storage cannot snapshot a volume in use. Immutable.
+                type:
+                  type: string
+                  enum: [full, differential, auto]
+                  description: >-
+                    Type of a physical backup. full, the default, stores all data. differential stores only the pages
+                    that differ from the last full backup, and takes a full backup if there is no usable one. auto also
+                    takes a full backup when the last one is older than fullEvery, or when the latest differential
+                    backup exceeded half its size. Immutable.
+                fullEvery:
+                  type: string
+                  maxLength: 20
+                  description: With type auto, the age of the last full backup at which a new one is taken. Defaults to 7d. Immutable.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
+                      messageExpression: >-
+                        'spec.fullEvery: must be a whole number of s, m, h or d; got ' + self + '. Use a value such as 7d.'
                 from:
                   x-kubernetes-int-or-string: true
                   anyOf: [{ type: integer }, { type: string }]
@@ -210,6 +240,15 @@ spec:
                     total: { type: string, maxLength: 20, description: "Total bytes to process in the current step, such as 19.5Gi." }
                     rate: { type: string, maxLength: 24, description: "Throughput in bytes per second, such as 80Mi/s." }
                     left: { type: string, maxLength: 16, description: "Estimated time remaining for the current step, such as 3m." }
+                type: { type: string, enum: [full, differential], description: "Type of a physical backup. Absent for dumps, snapshots and backups taken before release 0.4.0." }
+                base:
+                  type: object
+                  required: [name, path]
+                  description: The full backup that this differential backup needs in order to be restored.
+                  properties:
+                    name: { type: string, maxLength: 63, description: "Name of the base's MySQLBackup, in the same namespace." }
+                    path: { type: string, maxLength: 1024, description: "Path of the base in the same store." }
+                noDifferential: { type: string, maxLength: 1024, description: "Reason why a backup with type differential or auto is a full backup." }
                 gtid: { type: string, maxLength: 65536, description: "GTID set that the backup contains." }
                 version: { type: string, maxLength: 64, description: "MySQL version that wrote the data." }
                 size: { type: string, maxLength: 20, description: "Size in the store, such as 8.2Gi." }

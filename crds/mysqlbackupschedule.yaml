@@ -153,6 +153,12 @@ spec:
                     Template for the MySQLBackups that this schedule creates. The fields have the same meaning as in
                     MySQLBackup.
                   x-kubernetes-validations:
+                    - rule: "!has(self.type) || self.type == 'full' || !has(self.method) || self.method == 'clone'"
+                      fieldPath: .type
+                      message: "spec.template.type: differential and auto require method clone. Remove it, or set method: clone."
+                    - rule: "!has(self.fullEvery) || has(self.type) && self.type == 'auto'"
+                      fieldPath: .fullEvery
+                      message: "spec.template.fullEvery: requires type auto. Remove it, or set type: auto."
                     - rule: "!has(self.databases) || has(self.method) && self.method == 'dump'"
                       fieldPath: .databases
                       messageExpression: >-
@@ -169,6 +175,22 @@ spec:
                       default: clone
                       description: >-
                         Backup method: clone (physical backup), dump (logical backup) or snapshot (VolumeSnapshot).
+                    type:
+                      type: string
+                      enum: [full, differential, auto]
+                      description: >-
+                        Type of a physical backup. full, the default, stores all data. differential stores only the pages
+                        that differ from the last full backup, and takes a full backup if there is no usable one. auto also
+                        takes a full backup when the last one is older than fullEvery, or when the latest differential
+                        backup exceeded half its size.
+                    fullEvery:
+                      type: string
+                      maxLength: 20
+                      description: With type auto, the age of the last full backup at which a new one is taken. Defaults to 7d.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
+                          messageExpression: >-
+                            'spec.template.fullEvery: must be a whole number of s, m, h or d; got ' + self + '. Use a value such as 7d.'
                     from:
                       x-kubernetes-int-or-string: true
                       anyOf: [{ type: integer }, { type: string }]

@@ -162,5 +162,12 @@ spec:
                       observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 location: { type: string, maxLength: 2048, description: "Location of the store, such as s3://shop-mysql/prod." }
                 backups: { type: integer, format: int64, description: "Number of complete backups in the store." }
+                differentials: { type: integer, format: int32, description: "Number of the backups that are differential." }
+                missingBases:
+                  type: array
+                  maxItems: 5
+                  x-kubernetes-list-type: atomic
+                  description: Paths of up to five full backups that differential backups need but the store does not contain.
+                  items: { type: string, maxLength: 1024 }
                 size: { type: string, maxLength: 20, description: "Total size of the stored data, such as 120Gi." }
                 checkedAt: { type: string, format: date-time, description: "Time of the last health check." }

@@ -79,7 +79,10 @@ async function controllerText(): Promise<string> {
     watches: () => [{ watch: "pods", ageMs: 1_000, missed: 3, refused: false }],
     namespaces: () => [{ namespace: "retail", refused: false }],
     known: () => [{ ...buildSampleCluster(), status: { members: [crashedMember] } }],
-    backupHistory: () => ({ expectedSinceMs: NOW * 1_000 }),
+    backupHistory: () => ({
+      expectedSinceMs: NOW * 1_000,
+      full: { key: "retail/sunday", name: "sunday", endedMs: NOW * 1_000, sizeBytes: 1_024 },
+    }),
     backups: () => [{ cluster: "retail/shop", endedSeconds: NOW }],
     archives: () => [{ cluster: "retail/shop", lagSeconds: 12, fromSeconds: NOW, toSeconds: NOW }],
   });

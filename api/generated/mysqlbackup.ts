@@ -12,6 +12,10 @@ export interface MySQLBackupSpec {
   readonly path?: string;
   /** Backup method. clone takes a physical backup of the whole server and verifies it by starting MySQL on it. dump takes a logical backup (SQL statements per database) that any MySQL server can load. snapshot takes and verifies a VolumeSnapshot of a replica's volume, and falls back to clone if the storage cannot snapshot a volume in use. Immutable. Default: "clone". */
   readonly method?: "clone" | "dump" | "snapshot";
+  /** Type of a physical backup. full, the default, stores all data. differential stores only the pages that differ from the last full backup, and takes a full backup if there is no usable one. auto also takes a full backup when the last one is older than fullEvery, or when the latest differential backup exceeded half its size. Immutable. */
+  readonly type?: "full" | "differential" | "auto";
+  /** With type auto, the age of the last full backup at which a new one is taken. Defaults to 7d. Immutable. */
+  readonly fullEvery?: string;
   /** Instance to back up: replica, primary, or an instance ordinal such as 2. Defaults to the cluster's backup.from. Immutable. */
   readonly from?: number | string;
   /** Databases to dump. Defaults to all databases. Immutable. */
@@ -55,6 +59,14 @@ export interface MySQLBackupStatusProgress {
   readonly left?: string;
 }
 
+/** The full backup that this differential backup needs in order to be restored. */
+export interface MySQLBackupStatusBase {
+  /** Name of the base's MySQLBackup, in the same namespace. */
+  readonly name: string;
+  /** Path of the base in the same store. */
+  readonly path: string;
+}
+
 /** Observed state of the backup. Read-only. */
 export interface MySQLBackupStatus {
   /** Current phase. The conditions give details. */
@@ -71,6 +83,12 @@ export interface MySQLBackupStatus {
   readonly store?: Readonly<Record<string, unknown>>;
   /** Progress of a running backup. */
   readonly progress?: MySQLBackupStatusProgress;
+  /** Type of a physical backup. Absent for dumps, snapshots and backups taken before release 0.4.0. */
+  readonly type?: "full" | "differential";
+  /** The full backup that this differential backup needs in order to be restored. */
+  readonly base?: MySQLBackupStatusBase;
+  /** Reason why a backup with type differential or auto is a full backup. */
+  readonly noDifferential?: string;
   /** GTID set that the backup contains. */
   readonly gtid?: string;
   /** MySQL version that wrote the data. */

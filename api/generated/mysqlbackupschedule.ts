@@ -20,6 +20,10 @@ export interface MySQLBackupScheduleSpecTemplate {
   readonly store?: string;
   /** Backup method: clone (physical backup), dump (logical backup) or snapshot (VolumeSnapshot). Default: "clone". */
   readonly method?: "clone" | "dump" | "snapshot";
+  /** Type of a physical backup. full, the default, stores all data. differential stores only the pages that differ from the last full backup, and takes a full backup if there is no usable one. auto also takes a full backup when the last one is older than fullEvery, or when the latest differential backup exceeded half its size. */
+  readonly type?: "full" | "differential" | "auto";
+  /** With type auto, the age of the last full backup at which a new one is taken. Defaults to 7d. */
+  readonly fullEvery?: string;
   /** Instance to back up: replica, primary, or an instance ordinal such as 2. Defaults to the cluster's backup.from. */
   readonly from?: number | string;
   /** Databases to dump. Defaults to all databases. */

@@ -117,6 +117,10 @@ export interface MySQLBackupStoreStatus {
   readonly location?: string;
   /** Number of complete backups in the store. */
   readonly backups?: number;
+  /** Number of the backups that are differential. */
+  readonly differentials?: number;
+  /** Paths of up to five full backups that differential backups need but the store does not contain. */
+  readonly missingBases?: readonly string[];
   /** Total size of the stored data, such as 120Gi. */
   readonly size?: string;
   /** Time of the last health check. */

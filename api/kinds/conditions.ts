@@ -80,7 +80,7 @@ export const CONDITION_REASONS = {
     "FinalBackup",
   ],
   Complete: ["Queued", "Running", "AwaitingConclusion", "NotDone"],
-  Failed: ["Refused", "TimedOut", "Cancelled", "ClusterMissing", "Error"],
+  Failed: ["Refused", "TimedOut", "Cancelled", "ClusterMissing", "Error", "BaseMissing", "InUse"],
 } as const;
 
 export type ConditionType = keyof typeof CONDITION_REASONS;

@@ -21,7 +21,14 @@ const OUTCOME_SCHEMA = objectSchema({
   endTime: maybe(stringSchema),
   message: maybe(stringSchema),
   /** Where a backup's data is. `store` is a name in the cluster's spec.backup.stores. */
-  data: maybe(objectSchema({ store: stringSchema, path: stringSchema, snapshot: maybe(stringSchema) })),
+  data: maybe(
+    objectSchema({
+      store: stringSchema,
+      path: stringSchema,
+      snapshot: maybe(stringSchema),
+      base: maybe(objectSchema({ name: stringSchema, path: stringSchema })),
+    }),
+  ),
 });
 export type RecordOutcome = InferMessage<typeof OUTCOME_SCHEMA>;
 

@@ -31,7 +31,7 @@ export const withWatchCache = (
 
 const METADATA = ["name", "namespace", "resourceVersion", "creationTimestamp", "deletionTimestamp"];
 const SPEC = ["cluster", "clusterNamespace", "name", "hosts", "databases"];
-const STATUS = ["phase"];
+const STATUS = ["phase", "base"];
 
 /** Keeps only the fields that the rules read from sibling resources. */
 export function trimForAdmissionCache({

@@ -1,6 +1,11 @@
 /** Admission rules for MySQLBackup. */
 import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
-import { coversAllDatabases, type MySQLBackup } from "../../api/kinds/mysqlbackup";
+import {
+  coversAllDatabases,
+  dependsOnBackup,
+  describeDifferentials,
+  type MySQLBackup,
+} from "../../api/kinds/mysqlbackup";
 import { createAdvice, createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";
 import {
@@ -63,7 +68,16 @@ export function describeBackupDeletion(
   const { metadata, spec, status } = backup;
   const location = status?.location === undefined ? "" : ` at ${status.location}`;
   if (spec.deletionPolicy !== "delete" || isRecreatedBackup(backup))
-    return [createPlanEntry([], `delete: ${metadata.name}; its data is kept${location}`)];
+    return [
+      ...warnRetainedBase(backup),
+      createPlanEntry([], `delete: ${metadata.name}; its data is kept${location}`),
+    ];
+  const dependants = siblings.found.filter((one) => dependsOnBackup(one, backup));
+  if (dependants.length > 0)
+    return [
+      createAdvice([], `${metadata.name} is the base of ${describeDifferentials(dependants)}.`),
+      createPlanEntry([], `delete, once no differential backup needs it: ${metadata.name} and its data`),
+    ];
   const isLast = isRestorable(backup) && siblings.isComplete && !siblings.found.some(isRestorable);
   const last = `${metadata.name} is the last backup of ${formatClusterRef(backup)}. After this deletion, the cluster cannot be restored.`;
   return [
@@ -72,7 +86,17 @@ export function describeBackupDeletion(
   ];
 }
 
-/** Returns true for a successful full backup that is not being deleted. */
+function warnRetainedBase({ status }: MySQLBackup): ValidationProblem[] {
+  if (status?.phase !== "Succeeded" || !status.base) return [];
+  return [
+    createAdvice(
+      [],
+      `The data of its base, ${status.base.name}, also stays in the store until you delete both manually.`,
+    ),
+  ];
+}
+
+/** Returns true for a successful backup of all databases that is not being deleted. */
 const isRestorable = (backup: MySQLBackup): boolean =>
   backup.status?.phase === "Succeeded" &&
   backup.metadata.deletionTimestamp === undefined &&

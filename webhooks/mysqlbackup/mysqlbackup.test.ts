@@ -9,6 +9,7 @@ import {
   buildRetailCluster,
   createFakeReader,
 } from "../../test/samples/webhookResources";
+import { trimForAdmissionCache } from "../common/watchCache";
 import { backupAdmission } from "./admission";
 
 const backup = (spec: Omit<Partial<MySQLBackupSpec>, "cluster"> = {}, name = "nightly", status?: object) =>
@@ -112,6 +113,26 @@ describe("deletion", () => {
     expect(
       await getDeletionMessages(backupAdmission, gone, createFakeReader(buildRetailCluster(), gone, other)),
     ).toEqual(["plan: delete: nightly and its data at s3://shop-mysql/nightly"]);
+  });
+
+  const differential = backup({}, "monday", {
+    phase: "Succeeded",
+    path: "monday",
+    base: { name: "nightly", path: "nightly" },
+  });
+
+  test("reports that a base waits for its differential backups", async () => {
+    const reader = createFakeReader(buildRetailCluster(), gone, trimForAdmissionCache(differential));
+    expect(await getDeletionMessages(backupAdmission, gone, reader)).toEqual([
+      "advice: nightly is the base of differential backup monday.",
+      "plan: delete, once no differential backup needs it: nightly and its data",
+    ]);
+  });
+
+  test("warns that a retained differential backup also retains its base", async () => {
+    expect(await getDeletionMessages(backupAdmission, differential, unavailableReader)).toContain(
+      "advice: The data of its base, nightly, also stays in the store until you delete both manually.",
+    );
   });
 
   test("reports that retained data is kept", async () => {

@@ -1,6 +1,6 @@
 /** Admission rules for MySQLBackupSchedule. */
 import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
-import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
+import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";
 import {
   warnRetainedScratchVolumes,
@@ -23,7 +23,18 @@ export const SCHEDULE_ADMISSION_RULES: readonly AdmissionRule<MySQLBackupSchedul
   warnMissingCluster,
   warnMissingStore,
   warnRetainedScratchVolumes,
+  warnBaseNeverRenewed,
 ];
+
+function warnBaseNeverRenewed({
+  next,
+  previous,
+}: AdmissionChange<MySQLBackupSchedule, ReferencedClusterFacts>): ValidationProblem[] {
+  if (next.spec.template?.type !== "differential" || previous?.spec.template?.type === "differential")
+    return [];
+  const advice = "differential never renews the full backup. Use auto, or schedule full backups separately.";
+  return [createAdvice(["spec", "template", "type"], advice)];
+}
 
 function warnMissingStore({
   next,

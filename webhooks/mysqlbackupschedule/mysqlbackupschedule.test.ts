@@ -26,6 +26,15 @@ test("rejects an unknown time zone", async () => {
   ).toEqual([]);
 });
 
+test.each([
+  ["differential", [expect.stringContaining("never renews the full backup")]],
+  ["auto", []],
+] as const)("advises on a schedule of type %s only if it takes no full backups", async (type, expected) => {
+  expect(
+    await getAdmissionMessages(backupScheduleAdmission, schedule({ template: { type } }), { reader }),
+  ).toEqual(expected);
+});
+
 describe("cron expression", () => {
   const review = (spec: Partial<MySQLBackupScheduleSpec>, previous?: Partial<MySQLBackupScheduleSpec>) =>
     getAdmissionMessages(backupScheduleAdmission, schedule(spec), {

@@ -35,14 +35,14 @@ function planAdoption(backup: MySQLBackup, { metadata, spec }: MySQLCluster) {
   const { name, namespace, creationTimestamp = "" } = backup.metadata;
   const { data, endTime = "" } = readRecordAnnotation(backup)?.outcome ?? {};
   if (!data || namespace !== metadata.namespace) return undefined;
-  const { path, snapshot } = data;
+  const { path, snapshot, base } = data;
   const { clusterId, startTime, uid } = parseBackupPath(path);
   const store = spec.backup?.stores?.find((one) => one.name === data.store);
   const isAllowed = parseClusterIds(metadata.annotations?.[ANNOTATION.adoptBackups]).includes(clusterId);
   // A backup from the future would displace every real one.
   const isPast = [startTime, endTime].every((time) => Date.parse(time) <= Date.parse(creationTimestamp));
   const isPlausible = isPast && [undefined, buildJobName({ name, uid })].includes(snapshot);
-  return store && isAllowed && isPlausible ? { store, path, snapshot, startTime, endTime } : undefined;
+  return store && isAllowed && isPlausible ? { store, path, snapshot, startTime, endTime, base } : undefined;
 }
 
 /** `all` must be every MySQLBackup. Makes no request unless there is a backup to adopt. */
@@ -82,7 +82,11 @@ async function adopt(
   )
     return;
   const location = formatStoreUrl(store.place, plan.path);
-  await kube.patchStatus(toObjectRef(backup), { ...plan, location }, resourceVersion);
+  await kube.patchStatus(
+    toObjectRef(backup),
+    { ...plan, location, ...(plan.base && { type: "differential" }) },
+    resourceVersion,
+  );
   const message = `Adopted the data at ${location}. Retention and spec.deletionPolicy now apply to it.`;
   await recordKubeEvents(ports, backup, [{ reason: "Succeeded", message }], now());
 }

@@ -5,7 +5,13 @@
  * A cluster gets a new ID when it is recreated under the same name or its data is swapped. Backups with an
  * earlier ID do not contain its current data.
  */
-import { coversAllDatabases, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import {
+  coversAllDatabases,
+  getBackupSizeBytes,
+  getRequiredBasePath,
+  isBaseMissing,
+  type MySQLBackup,
+} from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { compareSeries } from "../../../api/mysql/versions";
 import { getRecordClusterKey, type NamespacePredicate } from "../../core/records/openRecords";
@@ -39,6 +45,8 @@ export class BackupHistoryCache {
    * Snapshot limitations that this controller has discovered, by cluster. The cluster's status persists them.
    */
   private readonly withoutSnapshots = new Map<string, UnsupportedSnapshotStorage>();
+  /** The bases that differential backups need, as "namespace/path". Only a sweep removes entries. */
+  private readonly requiredBases = new Set<string>();
   /** True once a sweep has loaded every backup. */
   isWhole = false;
 
@@ -50,13 +58,21 @@ export class BackupHistoryCache {
     return this.withoutSnapshots.get(cluster);
   }
 
+  /** Retention skips such a backup. The finalizer covers a differential backup that started after the sweep. */
+  mayHaveDifferentials({ metadata, status }: MySQLBackup): boolean {
+    if (!this.isWhole) return status?.type === "full";
+    return this.requiredBases.has(`${metadata.namespace}/${status?.path}`);
+  }
+
   update(backup: MySQLBackup): void {
-    const { metadata, status } = backup;
+    const { metadata, status = {} } = backup;
+    const basePath = getRequiredBasePath(backup);
+    if (basePath !== undefined) this.requiredBases.add(`${metadata.namespace}/${basePath}`);
     const key = `${metadata.namespace}/${metadata.name}`;
     const cluster = getRecordClusterKey(backup);
     const all = this.ended.get(cluster) ?? new Map<string, FinishedBackup>();
-    const endedMs = Date.parse(status?.endTime ?? "");
-    const isOver = status?.phase === "Succeeded" || status?.phase === "Failed";
+    const endedMs = Date.parse(status.endTime ?? "");
+    const isOver = status.phase === "Succeeded" || status.phase === "Failed";
     const counts = metadata.deletionTimestamp === undefined && isOver && coversAllDatabases(backup);
     const store = getStoreName(backup);
     if (!counts || Number.isNaN(endedMs)) all.delete(key);
@@ -67,7 +83,10 @@ export class BackupHistoryCache {
         endedMs,
         store,
         version: getPhysicalVersion(backup),
-        ...parseClusterId(status?.path),
+        sizeBytes: getBackupSizeBytes(backup),
+        isDifferential: status.base !== undefined,
+        isBaseMissing: isBaseMissing(backup),
+        ...parseClusterId(status.path),
         ...getFailure(backup),
       });
     if (all.size === 0) this.ended.delete(cluster);
@@ -76,6 +95,7 @@ export class BackupHistoryCache {
 
   replaceAll(backups: readonly MySQLBackup[]): void {
     this.ended.clear();
+    this.requiredBases.clear();
     backups.forEach((backup) => this.update(backup));
     this.isWhole = true;
   }
@@ -122,7 +142,10 @@ export class BackupHistoryCache {
     const running = this.versions.get(cluster);
     const isTooNew = ({ version }: FinishedBackup): boolean =>
       version !== undefined && running !== undefined && compareSeries(version, running) > 0;
-    const good = newest(own.filter((one) => one.failure === undefined && !isTooNew(one)));
+    const restorable = own.filter((one) => one.failure === undefined && !isTooNew(one));
+    const good = newest(restorable);
+    const full = newest(restorable.filter((one) => !one.isDifferential));
+    const missingBaseCount = all.filter((one) => one.isBaseMissing).length;
     const tooNew = newest(own.filter(isTooNew));
     const failed = newest(unresolvedFailures(own, stores));
     const former = good ? undefined : newest(all.filter((one) => one.failure === undefined && !isOwn(one)));
@@ -131,6 +154,8 @@ export class BackupHistoryCache {
       .map(({ sinceMs }) => sinceMs);
     return {
       ...(good && { good }),
+      ...(full && { full }),
+      ...(missingBaseCount > 0 && { missingBaseCount }),
       ...(failed && { failed }),
       ...(tooNew && { tooNew }),
       ...(former && { former }),

@@ -41,9 +41,9 @@ export const BACKUP_RECORD_KIND: RecordKindDefinition<MySQLBackup> = {
   isEnded: isBackupFinished,
   isExpired: (backup, now) => backup.metadata.deletionTimestamp === undefined && isBackupExpired(backup, now),
   getOutcomeDetails: (backup) => {
-    const { endTime, path, snapshot } = backup.status ?? {};
+    const { endTime, path, snapshot, base } = backup.status ?? {};
     const store = getRecordedBackupStore(backup).name;
-    return { endTime, ...(path !== undefined && { data: { store, path, snapshot } }) };
+    return { endTime, ...(path !== undefined && { data: { store, path, snapshot, base } }) };
   },
   buildRecreatedStatus: buildRecreatedBackupStatus,
   trim: (object) => trimBackup(object as MySQLBackup),
@@ -76,7 +76,8 @@ export const BACKUP_PERMISSIONS: readonly RbacPermission[] = [
 function trimBackup(object: MySQLBackup): MySQLBackup {
   const { apiVersion, kind, metadata, spec, status } = withoutThirdPartyMetadata(object) as MySQLBackup;
   const { phase, path, snapshot, sourceVolumeDeleted, startTime, endTime, conditions } = status ?? {};
-  const failure = (conditions ?? []).filter(({ type, status: is }) => type === "Failed" && is === "True");
+  const { type, base, size, source, location, store, version } = status ?? {};
+  const failure = (conditions ?? []).filter((one) => one.type === "Failed" && one.status === "True");
   const { cluster, clusterNamespace, expires, deletionPolicy, databases } = spec;
   const named = { cluster, ...(clusterNamespace !== undefined && { clusterNamespace }) };
   return {
@@ -85,6 +86,8 @@ function trimBackup(object: MySQLBackup): MySQLBackup {
     metadata,
     spec: {
       ...named,
+      method: spec.method,
+      store: spec.store,
       ...(expires !== undefined && { expires }),
       ...(deletionPolicy && { deletionPolicy }),
       ...(databases && { databases }),
@@ -96,6 +99,13 @@ function trimBackup(object: MySQLBackup): MySQLBackup {
       ...(sourceVolumeDeleted && { sourceVolumeDeleted }),
       ...(startTime !== undefined && { startTime }),
       ...(endTime !== undefined && { endTime }),
+      type,
+      base,
+      size,
+      source,
+      location,
+      store,
+      version,
       conditions: failure,
     },
   };

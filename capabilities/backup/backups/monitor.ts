@@ -13,6 +13,7 @@ import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
 import { getBackupDeadlineMs, getBackupJobRef, getBackupJobOwner } from "./start";
 import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type Job, type BackupJobInput } from "../jobs/jobs";
 import type { BackupHistoryCache } from "./historyCache";
+import { reportUnusableBase } from "./missingBase";
 import { decideBackupJobAction } from "./jobOutcome";
 import type { CurrentClusterIdentity } from "./dataSwap";
 import type { BackupRecordStore } from "./kind";
@@ -85,6 +86,7 @@ export async function monitorBackup(
   const action = decideBackupJobAction({ backup, cluster, job, seen, isLate, ...known });
   switch (action.do) {
     case "succeed":
+      await reportUnusableBase(context, backup, action.result.fullBecause);
       return finishBackup(context, backup, buildSucceededBackupStatus(backup, action.result, now));
     case "give up":
       return abandonAttempt(context, backup, action.why, action.message);

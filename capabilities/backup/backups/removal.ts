@@ -4,9 +4,10 @@
  * immediately and the remaining data is logged.
  */
 import { allowsNamespace } from "../../../api/kinds/allowedNamespaces";
-import type { StoreJobConfig } from "../../../api/wire/backups";
+import type { StoreDeleteResult, StoreJobConfig } from "../../../api/wire/backups";
+import type { EventReason } from "../../../api/kinds/events";
 import { CLEANUP_FINALIZER, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
-import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { isBaseMissing, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
@@ -28,6 +29,7 @@ import type { ReconcileResult } from "../../core/run/queue";
 import { ensureFullStop } from "../jobs/progress";
 import { getBackupJobRef } from "./start";
 import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type BackupJobInput } from "../jobs/jobs";
+import { findDeletionWait } from "./dependants";
 import { BACKUP_RECORD_KIND } from "./kind";
 import { ensureJob, describeJobRejection, readJob, removeJob } from "../jobs/launch";
 import { observeJob } from "../jobs/observe";
@@ -37,6 +39,7 @@ import { deleteBackupSnapshot, getBackupSnapshotName } from "./snapshot";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 
 type Backup = MySQLBackup & KubeObject;
+const RETAIN_REMEDY = "Set spec.deletionPolicy: retain to delete the MySQLBackup and keep its data.";
 const POLL_INTERVAL_MS = 3_000;
 const MIN_RETRY_DELAY_MS = 60_000;
 const MAX_RETRY_DELAY_MS = 6 * 3_600_000;
@@ -55,6 +58,9 @@ export const defineBackupRemovalLoop = (
 function isAwaitingFinalizer({ metadata }: Backup): boolean {
   return metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(CLEANUP_FINALIZER);
 }
+
+const hasStoredData = (backup: Backup): boolean =>
+  backup.status?.phase === "Succeeded" || isBaseMissing(backup);
 
 /** Describes the Job that deletes the backup's data from the store. */
 export function buildBackupDeletionJobInput(
@@ -100,9 +106,10 @@ class BackupRemoval {
     // An unfinished backup is cancelled, and its partial data is always deleted.
     const isFinished = isBackupFinished(backup);
     if (!isFinished) await removeJob(kube, getBackupJobRef(backup, getClusterNamespace(backup)));
+    if (await this.waitWhileInUse(backup)) return undefined;
     await this.dropSnapshot(backup);
     const shouldDeleteData =
-      !isFinished || (backup.spec.deletionPolicy === "delete" && backup.status?.phase === "Succeeded");
+      !isFinished || (backup.spec.deletionPolicy === "delete" && hasStoredData(backup));
     if (path === undefined || !shouldDeleteData) return this.release(backup);
     await this.rememberDeletion(backup);
     try {
@@ -115,6 +122,21 @@ class BackupRemoval {
       );
       return this.release(backup);
     }
+  }
+
+  /** Returns true if the data is still needed. That can last for weeks, so only the periodic sweep checks again. */
+  private async waitWhileInUse(backup: Backup): Promise<boolean> {
+    if (backup.spec.deletionPolicy !== "delete" || backup.status?.phase !== "Succeeded") return false;
+    const waitsFor = await findDeletionWait(this.ports.kube, backup);
+    if (waitsFor === undefined) return false;
+    const message = `The backup's data is still needed. Waiting for ${waitsFor}. ${RETAIN_REMEDY}`;
+    const status = buildBackupDeletionErrorStatus(backup, { message, reason: "InUse" }, this.now);
+    const patch = computeMergePatch(backup.status, status);
+    if (patch) {
+      await this.ports.kube.patchStatus(toObjectRef(backup), patch, backup.metadata.resourceVersion);
+      await this.emitEvent(backup, "Queued", message);
+    }
+    return true;
   }
 
   private async dropSnapshot(backup: Backup): Promise<void> {
@@ -161,9 +183,12 @@ class BackupRemoval {
     const input = buildBackupDeletionJobInput(backup, place, path);
     const job = await readJob(kube, input);
     if (!job) return this.createJob(backup, input);
-    const { seen } = await observeJob<object>(kube, job, { at: input, now: this.now });
+    const { seen } = await observeJob<Exclude<StoreDeleteResult, { error: string }>>(kube, job, {
+      at: input,
+      now: this.now,
+    });
     if (seen.is === "done") {
-      await this.emitEvent(backup, "Succeeded", `Deleted ${location}.`);
+      await this.reportDeletion(backup, location, seen.result.neededBy);
       await removeJob(kube, input);
       return this.release(backup);
     }
@@ -173,6 +198,13 @@ class BackupRemoval {
     }
     if (seen.is === "waiting" && seen.isHindered) await this.recordError(backup, `Waiting for ${seen.why}.`);
     return { requeueAfterMs: POLL_INTERVAL_MS };
+  }
+
+  /** The Job keeps the base of differential backups that have no MySQLBackup. Waiting for those would never end. */
+  private reportDeletion(backup: Backup, location: string, neededBy: readonly string[] = []): Promise<void> {
+    if (neededBy.length === 0) return this.emitEvent(backup, "Succeeded", `Deleted ${location}.`);
+    const message = `Kept ${location}, because differential backups in the store still need it: ${neededBy.join(", ")}. Delete it manually together with them.`;
+    return this.emitEvent(backup, "Refused", message);
   }
 
   private async createJob(backup: Backup, input: Omit<BackupJobInput, "owner">): Promise<ReconcileResult> {
@@ -206,10 +238,10 @@ class BackupRemoval {
   private async recordError(backup: Backup, why: string, retryAt?: string): Promise<string> {
     const { location = "" } = backup.status ?? {};
     const again = retryAt === undefined ? "" : ` Retrying at ${retryAt}.`;
-    const message = `Could not delete ${location}: ${ensureFullStop(why)}${again} Set spec.deletionPolicy: retain to delete the MySQLBackup and keep its data.`;
+    const message = `Could not delete ${location}: ${ensureFullStop(why)}${again} ${RETAIN_REMEDY}`;
     const status = buildBackupDeletionErrorStatus(
       backup,
-      { message, ...(retryAt !== undefined && { retryAt }) },
+      { message, retryAt, reason: isBaseMissing(backup) ? "BaseMissing" : "Error" },
       this.now,
     );
     const patch = computeMergePatch(backup.status, status);
@@ -235,7 +267,7 @@ class BackupRemoval {
     return place && !("waitsFor" in place) ? place : undefined;
   }
 
-  private emitEvent(backup: Backup, reason: "Succeeded" | "Failed", message: string): Promise<void> {
+  private emitEvent(backup: Backup, reason: EventReason, message: string): Promise<void> {
     return recordKubeEvents(this.ports, backup, [{ reason, message }], this.now);
   }
 }

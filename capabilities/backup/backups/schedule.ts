@@ -9,7 +9,7 @@ import {
 import { parseDurationMs } from "../../../api/kinds/duration";
 import type { ClusterEvent } from "../../../api/kinds/events";
 import { CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
-import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { isBaseMissing, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule, MySQLBackupScheduleStatus } from "../../../api/kinds/mysqlbackupschedule";
 import { API_VERSION } from "../../../api/kinds/names";
 import { selectExpiredBackups } from "../../../api/plan/retention";
@@ -133,7 +133,7 @@ export function buildScheduledBackup({ metadata, spec }: MySQLBackupSchedule, du
 
 /**
  * Applies `spec.keep`, which never expires the last successful backup or one that the archive needs. Also
- * selects all but the newest few failed backups.
+ * selects all but the newest few failed backups, except those whose base is missing and may yet be put back.
  */
 export function selectBackupsToPrune(
   { spec }: Pick<MySQLBackupSchedule, "spec">,
@@ -154,7 +154,7 @@ export function selectBackupsToPrune(
   }));
   const gone = new Set(selectExpiredBackups(known, keep, now).backups);
   const failed = present
-    .filter((one) => one.status?.phase === "Failed" && !isBackupPinned(one))
+    .filter((one) => one.status?.phase === "Failed" && !isBackupPinned(one) && !isBaseMissing(one))
     .sort((a, b) => getStartTimeMs(b) - getStartTimeMs(a))
     .slice(MAX_FAILED_BACKUPS);
   return [...good.filter((one) => gone.has(one.metadata.name) && !isNeeded(one)), ...failed];

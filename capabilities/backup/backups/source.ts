@@ -19,12 +19,14 @@ export type BackupSourceChoice = BackupSourceMember | { readonly waitsFor: strin
 
 /**
  * Chooses the healthy replica with the least lag. The primary is used only on request or when no other member
- * holds data. `from` is "replica", "primary" or an ordinal.
+ * holds data. `from` is "replica", "primary" or an ordinal. A healthy replica named `preferred` goes first, because
+ * two members store the same rows in different pages, which makes a differential backup larger.
  */
 export function chooseBackupSource(
   cluster: DefaultedCluster,
   instances: readonly ObservedInstance[],
   from: MySQLBackupSpec["from"],
+  preferred?: string,
 ): BackupSourceChoice {
   const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
   const copying = members.find(({ member }) => member?.mysqld === "cloning");
@@ -36,9 +38,10 @@ export function chooseBackupSource(
     return chooseByName(members, resourceNames.instance(cluster.metadata.name, Number(requested)));
   const others = members.filter((one) => !isPrimary(one));
   if (members.length === 1) return chooseOrWait(members.find(isPrimary), "a writable primary");
-  const [best] = others
+  const healthy = others
     .filter((one) => describeUnsuitability(one, getMaxReplicaLagMs(cluster)) === undefined)
     .sort((a, b) => Number(a.kind === "learner") - Number(b.kind === "learner") || getLagMs(a) - getLagMs(b));
+  const best = healthy.find(({ name }) => name === preferred) ?? healthy[0];
   if (best) return toSource(best);
   const each = others
     .map((one) => `${one.name} ${describeUnsuitability(one, getMaxReplicaLagMs(cluster)) ?? "is healthy"}`)

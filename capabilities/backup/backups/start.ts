@@ -8,7 +8,7 @@ import { parseQuantity } from "../../../api/kinds/quantity";
 import { formatStoreUrl, type ClusterStoreEntry } from "../../../api/kinds/storeLocation";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { isImageUpgradePending } from "../../core/cluster/instance";
-import type { OwnerReference } from "../../../lib/kube/objects";
+import { toObjectRef, type KubeObject, type OwnerReference } from "../../../lib/kube/objects";
 import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
 import type { ReconcileContext } from "../../core/run/context";
 import { overrideClusterImage } from "../jobs/cloning";
@@ -27,10 +27,13 @@ import { buildBackupPodOptions } from "../jobs/placement";
 import { ensureJob, describeJobRejection } from "../jobs/launch";
 import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
 import { findClusterBackupStore } from "../jobs/restoreSource";
+import { chooseBase, type BaseChoice } from "./chooseBase";
+import { listSiblingBackups } from "./dependants";
 import { findDataSwapWait, isPathUnderClusterId } from "./dataSwap";
 import {
   buildStartedBackupStatus,
   buildCloneFallbackStatus,
+  withBackupType,
   getEffectiveBackupMethod,
   buildWaitingBackupStatus,
 } from "./status";
@@ -130,7 +133,11 @@ async function startCopy(
   const path = choosePath(backup, clusterId, now);
   const location = formatStoreUrl(place.place, path);
   const status = buildStartedBackupStatus(backup, { path, location, store: named, source: source.name }, now);
-  const written = await writeRecordStatus(store, backup, status);
+  const isPhysical = getEffectiveBackupMethod(backup) === "clone";
+  const written = await writeRecordStatus(store, backup, isPhysical ? withBackupType(status, found) : status);
+  // A deletion that starts from now on sees this backup's status. One that started earlier may have missed it.
+  if (found.base && (await isDeleted(context, found.base)))
+    return { waitsFor: `another base, because ${found.base.metadata.name} was deleted`, backup: written };
   const input = buildJobInput(context, written, { place, source, path });
   try {
     const storageClass = await findScratchStorageClass(kube, context.cluster);
@@ -147,6 +154,11 @@ async function startCopy(
   const message = `Backing up ${source.name} to ${location}.`;
   if (backup.status?.path === undefined) await emitRecordEvent(store, written, "Started", message);
   return "begun";
+}
+
+async function isDeleted({ kube }: ReconcileContext, backup: MySQLBackup): Promise<boolean> {
+  const current = await kube.get<KubeObject>(toObjectRef(backup));
+  return current?.metadata.uid !== backup.metadata.uid || current?.metadata.deletionTimestamp !== undefined;
 }
 
 /** Runs on each reconcile until the snapshot is ready, and then creates the verification Job. */
@@ -264,7 +276,7 @@ async function verifySnapshot(
   return "begun";
 }
 
-interface BackupRoute {
+interface BackupRoute extends BaseChoice {
   readonly named: ClusterStoreEntry;
   readonly place: ResolvedBackupStore;
   readonly source: BackupSourceMember;
@@ -272,8 +284,9 @@ interface BackupRoute {
 
 async function resolveRoute(
   { cluster, kube, namespace, observed, clusterId, now }: ReconcileContext,
-  { spec, metadata }: MySQLBackup,
+  backup: MySQLBackup,
 ): Promise<BackupRoute | { readonly waitsFor: string }> {
+  const { spec, metadata } = backup;
   const { instances = [], exchange } = observed;
   const named = findClusterBackupStore(cluster, spec.store);
   if ("waitsFor" in named) return named;
@@ -281,13 +294,16 @@ async function resolveRoute(
   if ("waitsFor" in place) return place;
   const awaited = findDataSwapWait({ clusterId, ...(exchange && { exchange }) }, instances);
   if (awaited !== undefined) return { waitsFor: awaited };
-  const source = chooseBackupSource(cluster, instances, spec.from);
+  const criteria = { clusterId, store: named, place: place.place, now };
+  const isFull = [undefined, "full"].includes(spec.type);
+  const choice = isFull ? {} : chooseBase(backup, await listSiblingBackups(kube, backup), criteria);
+  const source = chooseBackupSource(cluster, instances, spec.from, choice.base?.status?.source);
   if ("waitsFor" in source) return source;
   const instance = instances.find(({ name }) => name === source.name);
   const ageMs = now.getTime() - Date.parse(metadata.creationTimestamp ?? "");
   if (instance && ageMs < MEASUREMENT_TIMEOUT_MS && isMeasuringDataSize(cluster, instance))
     return { waitsFor: `${source.name} to measure its data size` };
-  return { named, place, source };
+  return { named, place, source, ...choice };
 }
 
 /** A backup whose Job was never created or observed keeps its path, because any data there belongs to it. */
@@ -329,6 +345,7 @@ function buildJobInput(
     tls: BACKUP_POD_PATHS.tls,
     scratch: BACKUP_POD_PATHS.scratch,
     ...(databases && { databases }),
+    ...(backup.status?.base && { base: backup.status.base.path }),
     ...(compression === "none" && { compression }),
   };
   return {

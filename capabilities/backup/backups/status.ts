@@ -15,12 +15,13 @@ import { computeBackoffMs } from "../../../lib/backoff";
 import { ensureFullStop, formatJobProgress, type SuccessfulJobResult } from "../jobs/progress";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";
+import type { BaseChoice } from "./chooseBase";
 
 /** Length limits from the CRD schema. */
 const MAX_MESSAGE_LENGTH = 4_000;
 const MAX_GTID_SET_LENGTH = 65_536;
 
-export type BackupFailureReason = "Refused" | "TimedOut" | "ClusterMissing" | "Error";
+export type BackupFailureReason = "Refused" | "TimedOut" | "ClusterMissing" | "Error" | "BaseMissing";
 
 export const isBackupFinished = ({ status }: Pick<MySQLBackup, "status">): boolean =>
   status?.phase === "Succeeded" || status?.phase === "Failed";
@@ -99,6 +100,29 @@ export function buildStartedBackupStatus(
   };
 }
 
+/** Replaces any earlier choice between a full and a differential backup. */
+export function withBackupType(before: MySQLBackupStatus, choice: BaseChoice): MySQLBackupStatus {
+  const { base: _base, noDifferential: _reason, ...status } = before;
+  const { base, noDifferential } = choice;
+  if (base)
+    return {
+      ...status,
+      type: "differential",
+      base: { name: base.metadata.name, path: base.status?.path ?? "" },
+    };
+  const reason = noDifferential?.slice(0, MAX_FALLBACK_REASON_LENGTH);
+  return { ...status, type: "full", ...(reason !== undefined && { noDifferential: reason }) };
+}
+
+/** The Job takes a full backup if it cannot use the base. */
+function withReportedType(status: MySQLBackupStatus, result: SuccessfulJobResult): MySQLBackupStatus {
+  if (!status.base || result.base !== undefined) return status;
+  const cause = ensureFullStop(result.fullBecause?.message ?? "the Job gave no reason");
+  return withBackupType(status, {
+    noDifferential: `Could not use ${status.base.name} as the base: ${cause}`,
+  });
+}
+
 export function buildRunningBackupStatus(
   { status = {} }: MySQLBackup,
   progress: JobProgress | undefined,
@@ -136,7 +160,7 @@ export function buildSucceededBackupStatus(
   result: SuccessfulJobResult,
   now: Date,
 ): MySQLBackupStatus {
-  const { progress: _over, ...status } = backup.status ?? {};
+  const { progress: _over, ...status } = withReportedType(backup.status ?? {}, result);
   const { gtids, version, storedBytes, dataBytes, endedAt } = result;
   const ended = Number.isNaN(Date.parse(endedAt)) ? now : new Date(endedAt);
   const size = formatQuantity(storedBytes);
@@ -149,7 +173,7 @@ export function buildSucceededBackupStatus(
   const message =
     method === "snapshot"
       ? `Created VolumeSnapshot ${status.snapshot ?? ""} of ${status.source ?? ""}${took}. ${detail}`
-      : `Backed up ${size} to ${status.location ?? ""}${took}. ${detail}${describeFallback(status)}`;
+      : `Backed up ${size} to ${status.location ?? ""}${took}. ${detail}${describeFallback(status)}${describeType(status)}`;
   return {
     ...status,
     phase: "Succeeded",
@@ -163,6 +187,11 @@ export function buildSucceededBackupStatus(
     observedGeneration: backup.metadata.generation,
     conditions: buildFinalConditions(status, [HEALTHY_REASON, HEALTHY_REASON], message, now),
   };
+}
+
+function describeType({ base, noDifferential }: MySQLBackupStatus): string {
+  if (base) return ` This is a differential backup, which needs full backup ${base.name}.`;
+  return noDifferential === undefined ? "" : ` This is a full backup. ${noDifferential}`;
 }
 
 const describeFallback = ({ noSnapshot }: MySQLBackupStatus): string =>
@@ -207,16 +236,24 @@ export function buildFailedBackupStatus(
 
 /**
  * Reports that a deleted backup's data could not be removed. Failed stays False, because the backup itself
- * did not fail.
+ * did not fail, unless its base is missing.
  */
 export function buildBackupDeletionErrorStatus(
   { status = {} }: MySQLBackup,
-  { message, retryAt }: { readonly message: string; readonly retryAt?: string },
+  {
+    message,
+    retryAt,
+    reason = "Error",
+  }: {
+    readonly message: string;
+    readonly retryAt?: string;
+    readonly reason?: "Error" | "InUse" | "BaseMissing";
+  },
   now: Date,
 ): MySQLBackupStatus {
   const conditions = mergeConditions(
     status,
-    [{ type: "Failed", status: "False", reason: "Error", message }],
+    [{ type: "Failed", status: reason === "BaseMissing" ? "True" : "False", reason, message }],
     now,
   );
   return { ...status, ...(retryAt !== undefined && { retryAt }), conditions };
@@ -226,7 +263,7 @@ const RETRY_BACKOFF = { initialMs: 30_000, maxMs: 30 * 60_000 };
 
 /** Resets a failed backup to not started, so that the next attempt gets its own path. */
 export function buildBackupRetryStatus(backup: MySQLBackup, message: string, now: Date): MySQLBackupStatus {
-  const before = backup.status ?? {};
+  const { type, base, noDifferential, ...before } = backup.status ?? {};
   const { progress, path, location, source, store, snapshot, startTime, failures = 0, ...status } = before;
   const retryAt = formatRfc3339(new Date(now.getTime() + computeBackoffMs(RETRY_BACKOFF, failures)));
   const error = `Attempt ${failures + 1} failed: ${ensureFullStop(message)}`;

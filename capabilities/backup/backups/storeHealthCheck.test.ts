@@ -32,6 +32,21 @@ test("counts a store's backups and size with a Job", async () => {
   expect(w.jobs()).toEqual([]);
 });
 
+test("reports missing bases until they are put back", async () => {
+  w.startJobs();
+  w.finishJob(JOB, { backups: 2, bytes: 1, differentials: 2, missingBases: ["5e0c/base/1"] });
+  await w.sweep();
+  expect(status()).toMatchObject({ phase: "Ready", differentials: 2, missingBases: ["5e0c/base/1"] });
+  expect(status()?.conditions?.[0]?.message).toContain("full backups are missing: 5e0c/base/1.");
+  w.collectGarbage();
+  w.nowMs += 3_600_000;
+  await w.sweep();
+  w.startJobs();
+  w.finishJob(JOB, { backups: 3, bytes: 9, differentials: 2 });
+  await w.sweep();
+  expect(status()).not.toHaveProperty("missingBases");
+});
+
 test("reports why a store is unreachable and checks again after five minutes", async () => {
   w.startJobs();
   w.finishJob(JOB, { error: "no bucket all." }, 1);

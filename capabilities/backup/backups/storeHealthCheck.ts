@@ -34,6 +34,8 @@ import type { BackupJobState } from "../jobs/jobState";
 type Store = MySQLBackupStore & KubeObject;
 type StoreUsage = Exclude<StoreListResult, { readonly error: string }>;
 
+/** The limit in the CRD schema. */
+const MAX_MISSING_BASES = 5;
 const HOUR_MS = 3_600_000;
 /** An unreachable store is checked again sooner. */
 const RETRY_INTERVAL_MS = 300_000;
@@ -128,13 +130,21 @@ export function buildBackupStoreStatus(
     ),
   });
   if (seen.is === "done") {
-    const { backups, bytes } = seen.result;
+    const { backups, bytes, differentials, missingBases = [] } = seen.result;
     const size = formatQuantity(bytes);
-    const message = `${location} contains ${formatCount(backups, "backup")} and uses ${size} in total.`;
+    const missing = missingBases.slice(0, MAX_MISSING_BASES);
+    const warning =
+      missing.length === 0
+        ? ""
+        : ` Some differential backups cannot be restored, because these full backups are missing: ${missing.join(", ")}. Put them back, or take a new full backup.`;
+    const { missingBases: _earlier, ...current } = known;
+    const message = `${location} contains ${formatCount(backups, "backup")} and uses ${size} in total.${warning}`;
     return {
-      ...known,
+      ...current,
       phase: "Ready",
       backups,
+      ...(differentials !== undefined && { differentials }),
+      ...(missing.length > 0 && { missingBases: missing }),
       size,
       checkedAt: formatRfc3339(now),
       ...withReadyCondition({ status: "True", reason: HEALTHY_REASON, message }),

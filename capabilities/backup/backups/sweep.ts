@@ -32,7 +32,7 @@ export class BackupSweeper {
     private readonly known: BackupReconcilerDependencies,
   ) {
     this.removals = new PerObjectController(defineBackupRemovalLoop(ports, settings), ports);
-    this.schedules = new BackupScheduleController(ports, known.book, known.isNeeded);
+    this.schedules = new BackupScheduleController(ports, known.book, (backup) => this.isNeeded(backup));
     this.surveys = new PerObjectController(defineStoreHealthCheckLoop(ports, settings), ports);
     this.lost = new LostSnapshotDetector(ports, settings, known.book);
   }
@@ -63,6 +63,10 @@ export class BackupSweeper {
     return keys;
   }
 
+  private isNeeded(backup: MySQLBackup): boolean {
+    return this.known.isNeeded?.(backup) === true || this.known.book.mayHaveDifferentials(backup);
+  }
+
   /**
    * Keeps a cluster's last successful backup and the archive's base backups, because restores depend on them.
    */
@@ -72,7 +76,7 @@ export class BackupSweeper {
   ): Promise<void> {
     const { namespace, name } = backup.metadata;
     const { good, former } = this.known.book.summarise(getRecordClusterKey(backup), () => true);
-    if ((good ?? former)?.key === `${namespace}/${name}` || this.known.isNeeded?.(backup)) return;
+    if ((good ?? former)?.key === `${namespace}/${name}` || this.isNeeded(backup)) return;
     await deleteBackupWithData(store.kube, backup);
     await emitRecordEvent(
       store,

@@ -1,5 +1,10 @@
 /** Resolves the backup to restore, from a MySQLBackup or from a path in one of the cluster's stores. */
-import { coversAllDatabases, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import {
+  coversAllDatabases,
+  isBaseMissing,
+  MYSQLBACKUP_KIND,
+  type MySQLBackup,
+} from "../../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../../api/kinds/names";
 import { withCurrentProxy, type ClusterStoreEntry } from "../../../api/kinds/storeLocation";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
@@ -84,8 +89,7 @@ async function resolveFromBackupObject(
       failure: `MySQLBackup ${name} belongs to a cluster in namespace ${clusterNamespace}. Specify its store and path instead.`,
     };
   const phase = backup.status?.phase;
-  if (phase === "Failed")
-    return { failure: `MySQLBackup ${name} failed and cannot be restored. Choose another backup.` };
+  if (phase === "Failed") return { failure: `${describeFailedBackup(backup)} Choose another backup.` };
   if (phase !== "Succeeded")
     return { waitsFor: `MySQLBackup ${name} to succeed`, reason: "BackupInProgress" };
   const { store, path: own, snapshot: taken } = locateBackupData(backup, cluster);
@@ -99,6 +103,13 @@ async function resolveFromBackupObject(
     return { place, path: own, ...(!coversAllDatabases(backup) && { isPartial: true }) };
   const snapshot = await findReadyVolumeSnapshot(kube, home, taken);
   return "waitsFor" in snapshot ? snapshot : { place, path: own, snapshot };
+}
+
+function describeFailedBackup(backup: MySQLBackup): string {
+  const { name } = backup.metadata;
+  return isBaseMissing(backup)
+    ? `MySQLBackup ${name} cannot be restored, because full backup ${backup.status?.base?.name ?? name} is missing from the store.`
+    : `MySQLBackup ${name} failed and cannot be restored.`;
 }
 
 /** An annotation cannot be trusted to define a store, so a re-created backup only names one of the cluster's. */

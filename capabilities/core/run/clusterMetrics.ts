@@ -92,6 +92,32 @@ export function registerClusterMetrics(
     return history && history.failed !== undefined;
   });
   gauge(
+    "porpoise_last_full_backup_timestamp_seconds",
+    "Unix time at which the last successful backup that is not differential finished",
+    (cluster) => {
+      const full = backupHistory?.(cluster)?.full;
+      return full && Math.floor(full.endedMs / 1_000);
+    },
+  );
+  gauge(
+    "porpoise_last_full_backup_size_bytes",
+    "Stored size of the last successful backup that is not differential",
+    (cluster) => backupHistory?.(cluster)?.full?.sizeBytes,
+  );
+  gauge(
+    "porpoise_last_good_backup_size_bytes",
+    "Stored size of the last successful backup, without its base",
+    (cluster) => backupHistory?.(cluster)?.good?.sizeBytes,
+  );
+  gauge(
+    "porpoise_backups_missing_base",
+    "Backups that were lost with the data of a full backup",
+    (cluster) => {
+      const history = backupHistory?.(cluster);
+      return history && (history.missingBaseCount ?? 0);
+    },
+  );
+  gauge(
     "porpoise_backup_expected_since_timestamp_seconds",
     "Unix time since which the schedules expect a successful backup",
     (cluster) => {

@@ -38,12 +38,20 @@ export interface FinishedBackup {
   readonly store?: string;
   /** The MySQL version of a physical backup. */
   readonly version?: string;
+  /** The rounded size in the store. Absent for a snapshot. */
+  readonly sizeBytes?: number;
+  readonly isDifferential?: boolean;
+  readonly isBaseMissing?: boolean;
   /** The error message of a failed backup. */
   readonly failure?: string;
 }
 
 export interface BackupHistorySummary {
   readonly good?: FinishedBackup;
+  /** The last successful backup that is not differential. */
+  readonly full?: FinishedBackup;
+  /** The number of backups that failed with the reason BaseMissing. */
+  readonly missingBaseCount?: number;
   /** The newest failure that no good backup to the same store has followed. */
   readonly failed?: FinishedBackup;
   /** The last successful backup of a previous cluster ID, if the current data has none. */

@@ -1,5 +1,5 @@
 /** Models the recovery window bar, which shows the points in time that can be restored. */
-import { coversAllDatabases } from "../../../api/kinds/mysqlbackup";
+import { coversAllDatabases, describeBackupSize } from "../../../api/kinds/mysqlbackup";
 import type { ClusterDetailsResponse } from "./wire";
 
 export interface BackupMarker {
@@ -36,7 +36,7 @@ export function buildRecoveryWindow({
     .map(({ metadata, status }) => ({
       name: metadata.name,
       atMs: Date.parse(status?.endTime ?? ""),
-      size: status?.size,
+      size: describeBackupSize(status),
     }))
     .filter(({ atMs }) => !Number.isNaN(atMs))
     .sort((a, b) => a.atMs - b.atMs);

@@ -43,7 +43,9 @@ export function buildTimeline(facts: ClusterDetailsResponse): TimelineEntry[] {
     ...buildFailoverEntries(facts),
     ...getVisibleItems(facts.operations).map((one) => buildActionEntry(one, "operation", one.spec.type)),
     ...getVisibleItems(facts.restores).map((one) => buildActionEntry(one, "restore", "restore")),
-    ...getVisibleItems(facts.backups).map((one) => buildActionEntry(one, "backup", "backup")),
+    ...getVisibleItems(facts.backups).map((one) =>
+      buildActionEntry(one, "backup", one.status?.base ? "differential backup" : "backup"),
+    ),
     ...buildEventEntries(facts),
   ]
     .filter(({ atMs }) => !Number.isNaN(atMs))

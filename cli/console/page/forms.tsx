@@ -91,6 +91,11 @@ function BackupForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
                 hint: "fast, includes all databases, supports point-in-time recovery",
               },
               {
+                value: "differential",
+                label: "Differential backup",
+                hint: "stores only the pages that differ from the last full backup",
+              },
+              {
                 value: "dump",
                 label: "Logical backup (dump)",
                 hint: "SQL statements that any MySQL server can load",

@@ -1,5 +1,6 @@
 /** The restore form, which selects the source and the destination. */
 import type { JSX } from "preact";
+import { describeBackupSize } from "../../../api/kinds/mysqlbackup";
 import { getVisibleItems } from "../../plugin/status/accessors";
 import { buildRecoveryWindow, type RecoveryWindow } from "../model/recoveryWindow";
 import type { ClusterDetailsResponse } from "../model/wire";
@@ -88,7 +89,7 @@ function Source({
           choices={good.map(({ metadata, status }) => ({
             value: metadata.name,
             label: metadata.name,
-            hint: [status?.endTime && formatLocalTime(Date.parse(status.endTime)), status?.size]
+            hint: [status?.endTime && formatLocalTime(Date.parse(status.endTime)), describeBackupSize(status)]
               .filter(Boolean)
               .join(", "),
           }))}

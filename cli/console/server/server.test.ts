@@ -186,6 +186,12 @@ describe("a console action", () => {
     expect(api.all("MySQLBackup")[0]).toHaveProperty("spec", { cluster: "shop", method: "snapshot" });
   });
 
+  test("for a differential backup sets the type and leaves the method at its default", async () => {
+    api.put(buildSampleCluster(PLUGIN_ACTION_CLUSTER_SPEC));
+    await post("api/do", buildRequest("backup", { method: "differential", databases: "orders" }));
+    expect(api.all("MySQLBackup")[0]).toHaveProperty("spec", { cluster: "shop", type: "differential" });
+  });
+
   test("returns 400 if the request is malformed", async () => {
     for (const body of [
       null,

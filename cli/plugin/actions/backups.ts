@@ -1,5 +1,10 @@
 /** Builds MySQLBackup resources and reports their progress. */
-import { MYSQLBACKUP_KIND, type MySQLBackup, type MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
+import {
+  describeBackupSize,
+  MYSQLBACKUP_KIND,
+  type MySQLBackup,
+  type MySQLBackupSpec,
+} from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { formatNameTimestamp } from "./names";
@@ -38,9 +43,11 @@ export function checkBackupStoreExists(
 }
 
 export function getBackupProgress({ metadata: { name }, status = {} }: MySQLBackup): ActionProgress {
-  const { phase = "Pending", size = "size unknown", location = "the backup store", progress = {} } = status;
+  const { phase = "Pending", noDifferential, location = "the backup store", progress = {} } = status;
+  const size = describeBackupSize(status) ?? "size unknown";
+  const fallback = noDifferential === undefined ? "" : `. It is a full backup. ${noDifferential}`;
   if (phase === "Succeeded")
-    return buildSucceededProgress(`Backup ${name} completed: ${size}, stored in ${location}`);
+    return buildSucceededProgress(`Backup ${name} completed: ${size}, stored in ${location}${fallback}`);
   if (phase === "Failed")
     return buildFailedProgress(getConditionMessage(status, "Failed") ?? "the backup failed");
   const { step, percent, rate, left } = progress;

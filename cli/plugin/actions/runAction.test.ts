@@ -105,6 +105,7 @@ test.each([
     "no backup store named third. Its stores are: main, second",
     1,
   ],
+  ["backup shop --differential --dump", PLUGIN_ACTION_CLUSTER_SPEC, "--differential cannot be used with", 2],
   ["backup shop --snapshot --database=a", PLUGIN_ACTION_CLUSTER_SPEC, "excludes --dump and --database", 2],
   ["users drop web --at=window", PLUGIN_ACTION_CLUSTER_SPEC, "--at applies only to users rotate", 2],
 ])("%s fails without changing anything", async (line, spec, message, code) => {

@@ -15,6 +15,10 @@ export const backupCommand = defineCommand({
       value: "NAME",
       help: "Backup store to use. Defaults to the first in spec.backup.stores.",
     },
+    differential: {
+      type: "boolean",
+      help: "Store only the pages that differ from the last full backup, if there is one.",
+    },
     dump: { type: "boolean", help: "Take a logical backup (SQL dump) instead of a physical backup." },
     snapshot: { type: "boolean", help: "Take a VolumeSnapshot instead of copying the data files." },
     database: {
@@ -37,16 +41,16 @@ export const backupCommand = defineCommand({
   examples: `
 # Take a physical backup of the cluster shop
 kubectl porpoise backup shop
+# Store only what has changed since the last full backup
+kubectl porpoise backup shop --differential
 # Take a volume snapshot
 kubectl porpoise backup shop --snapshot
 # Dump one database and keep the dump for 30 days
 kubectl porpoise backup shop --database=orders --expires=30d`,
   async run(call) {
-    const { store, dump, snapshot, database, expires, wait, "no-wait": noWait } = call.switches;
+    const { store, expires, wait, "no-wait": noWait } = call.switches;
     if (wait && noWait) throw createUsageError("--wait and --no-wait cannot be used together");
-    const isDump = dump || database.length > 0;
-    if (snapshot && isDump)
-      throw createUsageError("--snapshot covers the whole volume, and excludes --dump and --database");
+    const method = selectMethod(call.switches);
     const cluster = await resolveClusterArgument(call, call.words[0]);
     const problem = checkBackupStoreExists(cluster, store);
     if (problem !== undefined) {
@@ -57,9 +61,7 @@ kubectl porpoise backup shop --database=orders --expires=30d`,
     }
     const details = {
       ...(store !== undefined && { store }),
-      ...(snapshot && { method: "snapshot" as const }),
-      ...(isDump && { method: "dump" as const }),
-      ...(database.length > 0 && { databases: database }),
+      ...method,
       ...(expires !== undefined && { expires }),
     };
     const object = buildBackupResource(cluster, details, call.world.nowMs());
@@ -67,3 +69,24 @@ kubectl porpoise backup shop --database=orders --expires=30d`,
     return createResourceAndWait(call, { object, getProgress: getBackupProgress, cancel });
   },
 });
+
+interface MethodFlags {
+  readonly differential?: boolean;
+  readonly dump?: boolean;
+  readonly snapshot?: boolean;
+  readonly database: readonly string[];
+}
+
+function selectMethod({ differential, dump, snapshot, database }: MethodFlags) {
+  const isDump = dump || database.length > 0;
+  if (snapshot && isDump)
+    throw createUsageError("--snapshot covers the whole volume, and excludes --dump and --database");
+  if (differential && (snapshot || isDump))
+    throw createUsageError("--differential cannot be used with --snapshot, --dump or --database");
+  return {
+    ...(differential && { type: "differential" as const }),
+    ...(snapshot && { method: "snapshot" as const }),
+    ...(isDump && { method: "dump" as const }),
+    ...(database.length > 0 && { databases: database }),
+  };
+}

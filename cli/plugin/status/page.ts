@@ -3,7 +3,7 @@
  * additional fields from a newer controller are printed unchanged.
  */
 import type { MySQLCluster, MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
-import { coversAllDatabases } from "../../../api/kinds/mysqlbackup";
+import { coversAllDatabases, describeBackupSize } from "../../../api/kinds/mysqlbackup";
 import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
 import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";
 import {
@@ -165,7 +165,7 @@ function formatLastBackup({ cluster, backups, schedules, nowMs }: ClusterWithRel
     .filter((one) => one.status?.phase === "Succeeded" && coversAllDatabases(one))
     .sort((a, b) => (b.status?.endTime ?? "").localeCompare(a.status?.endTime ?? ""));
   const [newest] = good;
-  const size = newest?.status?.size;
+  const size = describeBackupSize(newest?.status);
   const next = getVisibleItems(schedules)
     .flatMap(({ status }) => status?.nextRun ?? [])
     .sort()[0];

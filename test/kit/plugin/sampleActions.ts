@@ -23,6 +23,7 @@ export const PLUGIN_ACTION_COMMAND_LINES: readonly (readonly string[])[] = [
   ["start", "shop"],
   ["backup", "shop"],
   ["backup", "shop", "--snapshot"],
+  ["backup", "shop", "--differential"],
   ["backup", "--database=orders", "--database=stock", "--store=second", "--expires=30d"],
   ["users", "create", "orders-api", "--database=orders"],
   ["users", "create", "dba", "--preset=owner", "--preset=monitor", "--database=orders", "--host=10.1.%"],

@@ -312,6 +312,30 @@ const OTHERS: readonly AdmissionCase[] = [
     "spec.template.databases: requires method dump; got clone. Remove it, or set method: dump.",
   ),
   buildRejection(
+    backup({ type: "differential", method: "dump" }),
+    "spec.type: differential and auto require method clone. Remove it, or set method: clone.",
+  ),
+  buildRejection(
+    backup({ fullEvery: "7d" }),
+    "spec.fullEvery: requires type auto. Remove it, or set type: auto.",
+  ),
+  buildRejection(
+    backup({ type: "auto", fullEvery: "weekly" }),
+    "spec.fullEvery: must be a whole number of s, m, h or d; got weekly. Use a value such as 7d.",
+  ),
+  buildRejection(
+    schedules({ type: "differential", method: "dump" }),
+    "spec.template.type: differential and auto require method clone. Remove it, or set method: clone.",
+  ),
+  buildRejection(
+    schedules({ fullEvery: "7d" }),
+    "spec.template.fullEvery: requires type auto. Remove it, or set type: auto.",
+  ),
+  buildRejection(
+    schedules({ type: "auto", fullEvery: "weekly" }),
+    "spec.template.fullEvery: must be a whole number of s, m, h or d; got weekly. Use a value such as 7d.",
+  ),
+  buildRejection(
     schedules({ from: "anyone" }),
     "spec.template.from: must be replica, primary or an ordinal. Use a value such as replica or 2.",
   ),

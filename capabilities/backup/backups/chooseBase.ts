@@ -1,0 +1,74 @@
+/** Decides whether a physical backup is full or differential, and chooses its base (ADR 0070). Pure. */
+import { parseDurationMs } from "../../../api/kinds/duration";
+import { dependsOnBackup, getBackupSizeBytes, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import {
+  formatStoreUrl,
+  type ClusterStoreEntry,
+  type StoreLocationSpec,
+} from "../../../api/kinds/storeLocation";
+import { getRecordedBackupStore } from "../jobs/restoreSource";
+import { isPathUnderClusterId } from "./dataSwap";
+
+const DEFAULT_FULL_EVERY = "7d";
+/** Without this tolerance, a run that starts a second earlier than last week's would add a day to the cycle. */
+const DUE_AT_FRACTION_OF_INTERVAL = 0.99;
+
+/** `noDifferential` is a sentence, and is absent if a full backup was requested. */
+export interface BaseChoice {
+  readonly base?: MySQLBackup;
+  readonly noDifferential?: string;
+}
+
+export interface BaseCriteria {
+  readonly clusterId: string;
+  readonly store: ClusterStoreEntry;
+  /** The store's location, after a reference to a MySQLBackupStore has been resolved. */
+  readonly place: StoreLocationSpec;
+  readonly now: Date;
+}
+
+/** `siblings` are the cluster's backups in the namespace of the new one. */
+export function chooseBase(
+  { spec: { type, fullEvery = DEFAULT_FULL_EVERY } }: Pick<MySQLBackup, "spec">,
+  siblings: readonly MySQLBackup[],
+  criteria: BaseCriteria,
+): BaseChoice {
+  const newestFirst = siblings
+    .filter((one) => isUsable(one, criteria))
+    .sort((a, b) => getStartMs(b) - getStartMs(a));
+  const base = newestFirst.find(({ status }) => status?.type === "full");
+  if (!base)
+    return {
+      noDifferential: `No MySQLBackup in this namespace is a usable full backup of the current data in store ${criteria.store.name}.`,
+    };
+  if (type !== "auto") return { base };
+  const { name } = base.metadata;
+  if (criteria.now.getTime() - getStartMs(base) >= DUE_AT_FRACTION_OF_INTERVAL * parseDurationMs(fullEvery))
+    return {
+      noDifferential: `The last full backup, ${name}, has reached the age of ${fullEvery} (spec.fullEvery).`,
+    };
+  const latest = newestFirst.find((one) => dependsOnBackup(one, base));
+  if (latest && (getBackupSizeBytes(latest) ?? 0) > (getBackupSizeBytes(base) ?? Infinity) / 2)
+    return {
+      noDifferential: `The latest differential backup, ${latest.metadata.name}, is more than half the size of its base, ${name}.`,
+    };
+  return { base };
+}
+
+/** Compares locations, because a store can be renamed, or moved under the same name. */
+function isUsable(backup: MySQLBackup, { clusterId, store, place }: BaseCriteria): boolean {
+  const { phase, path = "", location } = backup.status ?? {};
+  return (
+    phase === "Succeeded" &&
+    backup.metadata.deletionTimestamp === undefined &&
+    isPathUnderClusterId(path, clusterId) &&
+    location === formatStoreUrl(place, path) &&
+    identifyService(getRecordedBackupStore(backup)) === identifyService(store)
+  );
+}
+
+/** Two services can have buckets with the same name. */
+const identifyService = ({ s3, azure, ref }: ClusterStoreEntry): string | undefined =>
+  ref ? `${ref.namespace}/${ref.name}` : (s3 ?? azure)?.endpoint;
+
+const getStartMs = ({ status }: MySQLBackup): number => Date.parse(status?.startTime ?? "") || 0;
