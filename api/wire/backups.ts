@@ -79,9 +79,10 @@ export interface BackupPart {
 /**
  * `manifest.json`. It is stored last, so a backup without it is incomplete. Format 1 is a physical backup.
  * Format 3 is a snapshot, which has no parts and is rejected by releases without snapshot support.
+ * Format 4 is a differential backup (docs/design/differential-format.md), which releases before 0.4.0 reject.
  */
 export interface BackupManifest {
-  readonly format: 1 | 3;
+  readonly format: 1 | 3 | 4;
   readonly clusterId: string;
   readonly cluster: string;
   readonly namespace: string;
@@ -111,6 +112,19 @@ export interface BackupManifest {
   readonly closedBy?: { readonly salt: string; readonly keyId: string };
   /** In format 3: the VolumeSnapshot that holds the data, in the cluster's namespace. */
   readonly snapshot?: string;
+  /** In format 1, since 0.4.0: the objects that let this backup serve as a base. Restores do not read them. */
+  readonly pageHashes?: readonly BackupPart[];
+  /** In format 4: the full backup that holds the unchanged pages. */
+  readonly base?: BaseBackupReference;
+  /** Stored so that a retried Job reports it too. */
+  readonly fullBecause?: FullBackupFallback;
+}
+
+export interface BaseBackupReference {
+  /** The last segment of the base's path. Both backups are in the same folder, under any store prefix. */
+  readonly name: string;
+  /** The SHA-256 of the `sha256` values of the base's parts, each followed by a newline. */
+  readonly sha256: string;
 }
 
 /** One stream of statements in a dump. Its parts concatenate to a single zstd stream. */
@@ -222,8 +236,11 @@ export interface BackupJobConfig extends CommonJobConfig {
 
 /** Why a Job took a full backup although a differential backup was requested. */
 export interface FullBackupFallback {
-  /** An incompatible base is intact, but has no page hashes, another key or another MySQL release series. */
-  readonly reason: "BaseMissing" | "BaseDamaged" | "BaseIncompatible";
+  /**
+   * An incompatible base may still be restorable, but has no usable page hashes or another key. An unreadable
+   * base is one that the store refuses to return, for example from an archive storage class.
+   */
+  readonly reason: "BaseMissing" | "BaseDamaged" | "BaseIncompatible" | "BaseUnreadable";
   readonly message: string;
 }
 

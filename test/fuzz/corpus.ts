@@ -73,6 +73,18 @@ const backup = {
 };
 export const BACKUP_MANIFEST_CORPUS = [
   json({ format: 1, ...backup }),
+  json({
+    format: 1,
+    ...backup,
+    pageHashes: [{ ...parts[0], name: "hashes.0000.zst" }],
+    fullBecause: { reason: "BaseMissing", message: "it has no manifest" },
+  }),
+  json({
+    format: 4,
+    ...backup,
+    parts: [{ ...parts[0], name: "changes.0000.zst" }],
+    base: { name: "c", sha256: SHA },
+  }),
   json({ format: 1, ...backup, encrypted: { cipher: "aes-256-ctr", keyId: "c".repeat(16), mac: SHA } }),
 ];
 const sql = "databases/shop.0000.sql.zst";

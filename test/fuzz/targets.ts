@@ -55,6 +55,7 @@ import {
 import { mutateSampleBytes, mutateSampleJson } from "./mutate";
 import { checkRowPacket, DUMP_SECTION_CORPUS, listDumpSections, ROW_PACKET_CORPUS } from "./bulkLoad";
 import * as samples from "./corpus";
+import { checkDifferentialStreams, generateDifferentialSeed } from "./differentials";
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
 import { checkReplicatedStatement, REPLICATED_STATEMENT_CORPUS } from "./replicatedStatements";
 
@@ -309,6 +310,7 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     generateInput: createJsonMutator(samples.BACKUP_MANIFEST_CORPUS),
     read: asText((text) => parseBackupManifest("a/b", text)),
   },
+  { name: "differentials", generateInput: generateDifferentialSeed, read: checkDifferentialStreams },
   {
     name: "dumps",
     generateInput: createJsonMutator(samples.DUMP_MANIFEST_CORPUS),

@@ -31,9 +31,10 @@ import type { AdoptSnapshotConfig, SnapshotJobConfig } from "../../api/wire/snap
 import type { SchemaCheckJobConfig } from "../../api/wire/upgradeCheck";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { runArchiver } from "./archiver/archiver";
-import { extractBackupPaths } from "./catalog/layout";
+import { extractBackupPaths, resolveBasePath } from "./catalog/layout";
+import { deleteBackupUnlessNeeded, summariseDifferentials } from "./differential/dependants";
 import { takePhysicalBackup, type BackupJobDependencies } from "./physical/backup";
-import { deleteStoredBackup, listStoreObjects } from "./physical/storedBackups";
+import { listStoreObjects } from "./physical/storedBackups";
 import { stageRestoredDatabases } from "./databases/stageDatabases";
 import { runDatabaseSwapStep } from "./databases/swapSteps";
 import { cloneCluster, type ClusterCloneResult } from "./physical/cloneCluster";
@@ -66,7 +67,9 @@ interface StoreCommandConfig {
 
 const STORE_COMMANDS = {
   async backup(config: BackupJobConfig, dependencies: BackupJobDependencies): Promise<BackupJobResult> {
-    return buildJobResult(config.path, await takePhysicalBackup(config, dependencies));
+    const manifest = await takePhysicalBackup(config, dependencies);
+    const base = manifest.base && resolveBasePath(config.path, manifest.base.name);
+    return { ...buildJobResult(config.path, manifest), base, fullBecause: manifest.fullBecause };
   },
   async snapshot(config: SnapshotJobConfig, dependencies: BackupJobDependencies): Promise<BackupJobResult> {
     return buildJobResult(config.path, await verifySnapshotBackup(config, dependencies));
@@ -101,13 +104,16 @@ const STORE_COMMANDS = {
     const objects = await listStoreObjects(store, path);
     const backups = extractBackupPaths(objects.map(({ key }) => key));
     for (const each of backups) console.log(each);
-    return { backups: backups.length, bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0) };
+    return {
+      backups: backups.length,
+      bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0),
+      ...(await summariseDifferentials(store, objects)),
+    };
   },
   async delete({ path }: StoreCommandConfig, { store }: BackupJobDependencies): Promise<object> {
     if (path === undefined || path === "")
       throw new Error("the delete command requires the path of a backup");
-    await deleteStoredBackup(store, path);
-    return {};
+    return deleteBackupUnlessNeeded(store, path);
   },
 } as const;
 

@@ -2,6 +2,7 @@
 import type { ArchiveSegment, ArchiveCheckpoint } from "../../../api/wire/archive";
 import { formatGtidSet, parseGtidSet, unionGtidSets, type GtidSet } from "../../../api/mysql/gtid";
 import type { BaseBackup, BinlogArchiveOutline } from "../../../api/plan/retention";
+import { resolveBasePath } from "../catalog/layout";
 import { InvalidManifestError } from "../catalog/manifest";
 import { listBaseBackupPaths, readBackupManifest } from "../physical/storedBackups";
 import type { BackupObjectStore } from "../store/store";
@@ -56,29 +57,40 @@ export const addSegmentToProgress = (
   bytes: progress.bytes + segment.bytes,
 });
 
+interface CachedBackup extends BaseBackup {
+  /** For a differential backup: the path of the full backup that it needs. */
+  readonly fullBackupPath?: string;
+}
+
 /** Lists a cluster's complete backups, reading each manifest only once. */
 export class BaseBackupCache {
-  private known = new Map<string, BaseBackup>();
+  private known = new Map<string, CachedBackup>();
 
-  /** Returns the backups, oldest first. */
+  /**
+   * Returns the backups, oldest first. A differential backup whose full backup is gone is left out, so that the
+   * segments after an older, restorable backup are not pruned on its account.
+   */
   async read(store: BackupObjectStore, clusterId: string): Promise<readonly BaseBackup[]> {
-    const found = new Map<string, BaseBackup>();
+    const found = new Map<string, CachedBackup>();
     for (const path of await listBaseBackupPaths(store, clusterId)) {
       const base = this.known.get(path) ?? (await readBase(store, path));
       if (base) found.set(path, base);
     }
     this.known = found;
-    return [...found.values()];
+    return [...found.values()].filter(
+      ({ fullBackupPath }) => fullBackupPath === undefined || found.has(fullBackupPath),
+    );
   }
 }
 
 /** @returns undefined if the manifest is missing or invalid, since such a backup cannot be restored */
-async function readBase(store: BackupObjectStore, path: string): Promise<BaseBackup | undefined> {
+async function readBase(store: BackupObjectStore, path: string): Promise<CachedBackup | undefined> {
   try {
     const manifest = await readBackupManifest(store, path);
     if (manifest === undefined) return undefined;
-    const { gtids, begunAt, endedAt, lastTransaction } = manifest;
-    return { path, gtids, begunAt, endedAt, lastTransaction };
+    const { gtids, begunAt, endedAt, lastTransaction, base } = manifest;
+    const fullBackupPath = base && resolveBasePath(path, base.name);
+    return { path, gtids, begunAt, endedAt, lastTransaction, fullBackupPath };
   } catch (error) {
     if (error instanceof InvalidManifestError) return undefined;
     throw error;

@@ -3,9 +3,26 @@ import type { BackupPart } from "../../../api/wire/backups";
 
 export const BACKUP_MANIFEST_FILE = "manifest.json";
 
+const padPartNumber = (number: number): string => String(number).padStart(4, "0");
+
 /** Part names sort in order, so `cat data.*` produces the complete archive. */
-export const formatBackupPartName = (number: number): string =>
-  `data.${String(number).padStart(4, "0")}.tar.zst`;
+export const formatBackupPartName = (number: number): string => `data.${padPartNumber(number)}.tar.zst`;
+
+/** Names a part of a full backup's page hashes. */
+export const formatHashesPartName = (number: number): string => `hashes.${padPartNumber(number)}.zst`;
+
+/** Names a part of a differential backup. It must not match `data.*`, because it is not a tar archive. */
+export const formatChangesPartName = (number: number): string => `changes.${padPartNumber(number)}.zst`;
+
+export const sumPartBytes = (parts: readonly BackupPart[]): number =>
+  parts.reduce((sum, { bytes }) => sum + bytes, 0);
+
+/** Returns "" for a path at the top of the store. */
+export const getParentFolder = (path: string): string => path.slice(0, Math.max(0, path.lastIndexOf("/")));
+
+/** Returns the path of a differential backup's base, which is in the same folder. */
+export const resolveBasePath = (path: string, baseName: string): string =>
+  path.slice(0, path.lastIndexOf("/") + 1) + baseName;
 
 export const joinObjectKey = (path: string, name: string): string => `${path}/${name}`;
 

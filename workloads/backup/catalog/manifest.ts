@@ -1,7 +1,7 @@
 /** Formats, parses and validates a backup's `manifest.json`, without I/O. */
 import type { BackupPart, DumpManifest, BackupManifest } from "../../../api/wire/backups";
 import { isGtidSetText } from "../../../api/mysql/gtid";
-import { formatBackupPartName } from "./layout";
+import { formatBackupPartName, formatChangesPartName, formatHashesPartName } from "./layout";
 import { validateManifestOptions } from "./options";
 
 export class InvalidManifestError extends Error {}
@@ -14,25 +14,30 @@ export const formatBackupManifest = (manifest: BackupManifest | DumpManifest): s
  * @throws InvalidManifestError
  */
 export function parseBackupManifest(path: string, text: string): BackupManifest {
-  const manifest = parseCommonManifestFields(
-    path,
-    text,
-    isSnapshotManifest(text) ? 3 : 1,
-  ) as unknown as BackupManifest;
+  const manifest = parseCommonManifestFields(path, text, inferFormat(text)) as unknown as BackupManifest;
   if (manifest.format === 3) return validateSnapshotManifest(path, manifest);
-  const mismatchIndex = manifest.parts.findIndex(({ name }, at) => name !== formatBackupPartName(at));
-  if (mismatchIndex >= 0)
-    throw createManifestError(
-      path,
-      `lists part ${manifest.parts[mismatchIndex]?.name} instead of ${formatBackupPartName(mismatchIndex)}`,
-    );
+  if (manifest.format === 4 && manifest.base === undefined)
+    throw createManifestError(path, "describes a differential backup but does not name its base");
+  assertPartNames(path, manifest.parts, manifest.base ? formatChangesPartName : formatBackupPartName);
+  assertPartNames(path, manifest.pageHashes ?? [], formatHashesPartName);
   return manifest;
 }
 
-/** A snapshot backup keeps its data in a VolumeSnapshot, not in the store. */
-function isSnapshotManifest(text: string): boolean {
+function assertPartNames(
+  path: string,
+  parts: readonly BackupPart[],
+  nameOf: (number: number) => string,
+): void {
+  for (const [at, { name }] of parts.entries())
+    if (name !== nameOf(at)) throw createManifestError(path, `lists part ${name} instead of ${nameOf(at)}`);
+}
+
+/** Returns the format that a manifest with these fields must have. */
+function inferFormat(text: string): BackupManifest["format"] {
   const parsed = tryParseJson(text);
-  return isJsonObject(parsed) && parsed["snapshot"] !== undefined;
+  if (!isJsonObject(parsed)) return 1;
+  if (parsed["snapshot"] !== undefined) return 3;
+  return parsed["base"] !== undefined || parsed["format"] === 4 ? 4 : 1;
 }
 
 function validateSnapshotManifest(path: string, manifest: BackupManifest): BackupManifest {
@@ -61,12 +66,12 @@ export function parseCommonManifestFields(path: string, text: string, format: nu
   for (const [name, isValid, expected] of FIELDS)
     if (!isValid(parsed[name]))
       throw invalid(`has ${JSON.stringify(parsed[name])} in "${name}", expected ${expected}`);
-  const { encrypted, parts, options } = parsed as unknown as BackupManifest;
+  const { encrypted, parts, pageHashes = [], options } = parsed as unknown as BackupManifest;
   if (parts.length === 0 && format !== 3) throw invalid('has [] in "parts", expected at least one part');
   const optionProblem = validateManifestOptions(options);
   if (optionProblem !== undefined)
     throw invalid(`is invalid: ${optionProblem}. It may have been tampered with, so restore another backup`);
-  if (encrypted !== undefined && parts.some(({ iv }) => iv === undefined))
+  if (encrypted !== undefined && [...parts, ...pageHashes].some(({ iv }) => iv === undefined))
     throw invalid('describes an encrypted backup, but one of its parts has no "iv"');
   return parsed;
 }
@@ -89,7 +94,8 @@ export const isJsonObject = (value: unknown): value is ManifestFields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 export const isNonEmptyString = (value: unknown): value is string =>
   typeof value === "string" && value !== "";
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+export const isCount = (value: unknown): value is number =>
+  Number.isSafeInteger(value) && (value as number) >= 0;
 export const isTimestampString = (value: unknown): boolean =>
   isNonEmptyString(value) && !Number.isNaN(Date.parse(value));
 const isVersion = (value: unknown): boolean => isNonEmptyString(value) && /^\d+\.\d+\.\d+$/.test(value);
@@ -123,6 +129,18 @@ export const isOptionalCommitStamp = (value: unknown): boolean =>
 const isOptionalKeyFingerprint = (value: unknown): boolean =>
   value === undefined || (isJsonObject(value) && isHex(value["salt"], 32) && isHex(value["keyId"], 16));
 
+/** The name is a single path segment, so that a manifest cannot refer to another cluster's folder. */
+const isOptionalBaseReference = (value: unknown): boolean =>
+  value === undefined ||
+  (isJsonObject(value) &&
+    isNonEmptyString(value["name"]) &&
+    !/\/|^\.\.?$/.test(value["name"]) &&
+    isHex(value["sha256"], 64));
+
+const isOptionalFallback = (value: unknown): boolean =>
+  value === undefined ||
+  (isJsonObject(value) && isNonEmptyString(value["reason"]) && isNonEmptyString(value["message"]));
+
 const FIELDS: readonly (readonly [
   name: keyof BackupManifest,
   is: (value: unknown) => boolean,
@@ -141,6 +159,9 @@ const FIELDS: readonly (readonly [
   ["dataBytes", isCount, "a number of bytes"],
   ["storedBytes", isCount, "a number of bytes"],
   ["parts", isParts, "a list of parts with name, bytes and sha256"],
+  ["pageHashes", (value) => value === undefined || isParts(value), "a list of parts"],
+  ["base", isOptionalBaseReference, "the name and sha256 of a backup in the same folder"],
+  ["fullBecause", isOptionalFallback, "reason and message"],
   ["options", isJsonObject, "a map of mysqld options"],
   ["encrypted", isOptionalEncryptionInfo, "cipher aes-256-ctr, keyId and mac"],
   ["closedBy", isOptionalKeyFingerprint, "salt and keyId"],

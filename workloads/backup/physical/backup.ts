@@ -5,25 +5,23 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
-import type { BackupJobConfig, BackupPart, DumpManifest, BackupManifest } from "../../../api/wire/backups";
+import type { BackupJobConfig, DumpManifest, BackupManifest } from "../../../api/wire/backups";
 import { parseGtidSet } from "../../../api/mysql/gtid";
 import { readBackupCommitStamp } from "../archiver/commitStamps";
 import { readBackupKey, signManifest } from "../catalog/encryption";
 import { joinObjectKey, BACKUP_MANIFEST_FILE, describeMissingBackupParts } from "../catalog/layout";
 import { formatBackupManifest } from "../catalog/manifest";
 import { RetentionPolicyError, type BackupObjectStore } from "../store/store";
-import { packDataDirectory, listDataDirectory } from "./tar";
 import { cloneIntoDirectory } from "./clone";
 import { readDataKeyFingerprint } from "./encryptionKeyCheck";
 import { connectToCloneDonor, readReplicationCredentials, type CloneDonor } from "./donor";
 import { deleteStoredBackup, listStoreObjects, readBackupManifest } from "./storedBackups";
 import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqldConfig } from "./mysqld";
-import { createByteRateLimiter } from "./rateLimiter";
-import { storeBackupParts, type BackupPartWriteOptions } from "./parts";
 import type { JobProgressTracker } from "./progress";
 import { verifyCopiedData } from "./verify";
-import { ZSTD_LEVEL_UNCOMPRESSED, compressZstdStream } from "./zstd";
+import { uploadDataDirectory, type UploadContext } from "./upload";
+
+export { uploadBackupStream } from "./upload";
 
 export interface BackupJobDependencies {
   readonly store: BackupObjectStore;
@@ -123,19 +121,15 @@ export async function cloneBackupSource({
 
 async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
   const { config, around, key, data } = work;
-  const { progress } = around;
   const { program, begunAt, version, options } = await cloneBackupSource(work);
   const copy = { program, datadir: data, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } };
   const { gtids } = await verifyCopiedData(copy, config.source.instance);
   const keyFingerprint = await readDataKeyFingerprint(data);
-  const entries = await listDataDirectory(data);
-  const dataBytes = entries.reduce((sum, { bytes }) => sum + bytes, 0);
   const lastTransaction = await readBackupCommitStamp(config, parseGtidSet(gtids), begunAt);
-  progress.phase("storing", dataBytes);
-  const parts = await uploadBackupStream(packDataDirectory(data, entries), { config, around, key });
+  const { format, ...stored } = await uploadDataDirectory(data, work);
   const { clusterId, cluster, namespace, backup, source } = config;
   const manifest: BackupManifest = {
-    format: 1,
+    format,
     clusterId,
     cluster,
     namespace,
@@ -145,9 +139,7 @@ async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
     source: source.instance,
     begunAt,
     endedAt: new Date().toISOString(),
-    dataBytes,
-    storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
-    parts,
+    ...stored,
     options,
     ...(keyFingerprint && { closedBy: keyFingerprint }),
     ...(lastTransaction && { lastTransaction }),
@@ -155,14 +147,13 @@ async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
   return storeBackupManifest(manifest, { config, around, key });
 }
 
-type UploadContext = Pick<BackupAttempt, "config" | "around" | "key">;
-
 /** Stores the manifest, which completes the backup. @returns the manifest, signed if there is a key */
 export async function storeBackupManifest<Made extends BackupManifest | DumpManifest>(
   manifest: Made,
   { config: { path }, around: { store, signal }, key }: UploadContext,
 ): Promise<Made> {
-  const missing = describeMissingBackupParts(path, manifest, await listStoreObjects(store, path));
+  const parts = [...manifest.parts, ...(manifest.pageHashes ?? [])];
+  const missing = describeMissingBackupParts(path, { parts }, await listStoreObjects(store, path));
   if (missing.length > 0) throw new Error(`the store has lost uploaded data: ${missing.join("; ")}`);
   signal.throwIfAborted();
   const signed = key === undefined ? manifest : signManifest({ ...manifest, path }, key);
@@ -174,40 +165,4 @@ export async function storeBackupManifest<Made extends BackupManifest | DumpMani
   )
     throw new Error(`another backup was stored at ${path} while this backup was running`);
   return signed;
-}
-
-/** Compresses a stream and uploads it in parts. */
-export async function uploadBackupStream(
-  data: AsyncIterable<Buffer>,
-  { config, around, key, nameOf }: UploadContext & Pick<BackupPartWriteOptions, "nameOf">,
-): Promise<readonly BackupPart[]> {
-  const { store, progress, signal } = around;
-  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
-  const counted = async function* (): AsyncGenerator<Buffer> {
-    for await (const chunk of data) {
-      progress.add(chunk.length);
-      yield chunk;
-    }
-  };
-  const paced = async function* (source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const chunk of source) {
-      await pace(chunk.length);
-      yield chunk;
-    }
-  };
-  let parts: readonly BackupPart[] = [];
-  await pipeline(
-    Readable.from(counted(), { objectMode: false }),
-    (source: AsyncIterable<Buffer>) =>
-      compressZstdStream(source, config.compression === "none" ? { level: ZSTD_LEVEL_UNCOMPRESSED } : {}),
-    async (source: AsyncIterable<Buffer>) => {
-      parts = await storeBackupParts(paced(source), {
-        key,
-        nameOf,
-        put: (name, body) => store.put(joinObjectKey(config.path, name), body),
-      });
-    },
-    { signal },
-  );
-  return parts;
 }

@@ -53,7 +53,14 @@ export async function storeBackupParts(
 }
 
 /** A part's size or digest does not match the manifest. */
-export class CorruptBackupPartError extends Error {}
+export class CorruptBackupPartError extends Error {
+  constructor(
+    readonly part: BackupPart,
+    problem: string,
+  ) {
+    super(`${part.name} is corrupt: ${problem}`);
+  }
+}
 
 export interface BackupPartReadOptions {
   readonly get: (name: string) => Promise<Readable>;
@@ -81,13 +88,12 @@ export async function* readBackupParts(
   }
 }
 
-function assertPartIntact({ name, bytes, sha256 }: BackupPart, gotBytes: number, got: string): void {
+function assertPartIntact(part: BackupPart, gotBytes: number, got: string): void {
+  const { bytes, sha256 } = part;
   if (gotBytes !== bytes)
-    throw new CorruptBackupPartError(`${name} is corrupt: it has ${gotBytes} bytes instead of ${bytes}`);
+    throw new CorruptBackupPartError(part, `it has ${gotBytes} bytes instead of ${bytes}`);
   if (got !== sha256)
-    throw new CorruptBackupPartError(
-      `${name} is corrupt: its sha256 is ${got}, but the manifest expects ${sha256}`,
-    );
+    throw new CorruptBackupPartError(part, `its sha256 is ${got}, but the manifest expects ${sha256}`);
 }
 
 /** Reads the parts only to verify them. @throws CorruptBackupPartError for the first corrupt part */

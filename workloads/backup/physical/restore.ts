@@ -4,19 +4,16 @@
  * manifest or replay plan.
  */
 import { mkdir, rm, statfs } from "node:fs/promises";
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
 import type { RestoreJobConfig, RestoredDataMarker } from "../../../api/wire/backups";
 import { formatGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { verifyManifestSignature, readBackupKey } from "../catalog/encryption";
-import { getClusterBackupFolder, joinObjectKey, describeMissingBackupParts } from "../catalog/layout";
+import { getClusterBackupFolder, describeMissingBackupParts } from "../catalog/layout";
 import { findRestoreIncompatibility } from "../catalog/restorable";
 import { REPLAY_BATCH_BYTES, getReplayLogDirectory, replayBinlogs } from "../replay/replay";
 import { planBinlogReplay, type PlannedBinlogReplay } from "../replay/planReplay";
-import { unpackDataDirectory } from "./tar";
 import type { BackupJobDependencies } from "./backup";
 import { assertDataKeyMatches } from "./encryptionKeyCheck";
-import { translateDiskError } from "./diskErrors";
+import { downloadDataDirectory } from "./download";
 import {
   findLatestPhysicalBackup,
   listStoreObjects,
@@ -27,7 +24,6 @@ import { buildJobMysqldConfig, readMysqldBinaryVersion, type JobMysqldConfig } f
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "./restoreMarker";
 import { inspectDataDirectory } from "./inspectData";
 import { createByteRateLimiter } from "./rateLimiter";
-import { CorruptBackupPartError, verifyBackupParts, readBackupParts } from "./parts";
 import { restoreSnapshotData } from "./snapshot";
 import {
   assertVolumeEmpty,
@@ -35,7 +31,6 @@ import {
   RESERVED_VOLUME_FRACTION,
   resolveRestoreDestination,
 } from "./target";
-import { createZstdDecompressor } from "./zstd";
 
 export interface PhysicalRestoreResult extends StoredPhysicalBackup {
   /** The transactions in the restored data. */
@@ -160,7 +155,8 @@ async function restoreBaseData(partial: string, plan: RestorePlan, work: Restore
       { program, manifest, progress: dependencies.progress },
     );
   await mkdir(partial, { mode: 0o750 });
-  await fetchData(partial, plan, work);
+  const pace = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
+  await downloadDataDirectory(partial, plan, { ...dependencies, key: work.key, pace });
 }
 
 /**
@@ -230,42 +226,4 @@ async function assertSuitable(
       (way && way.plan.pieces.length > 0 ? REPLAY_BATCH_BYTES : 0),
   });
   if (problem !== undefined) throw new Error(problem);
-}
-
-async function fetchData(
-  target: string,
-  { path, manifest }: StoredPhysicalBackup,
-  { config, around: dependencies, key }: RestoreAttempt,
-): Promise<void> {
-  const { store, progress, signal } = dependencies;
-  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
-  progress.phase("fetching", manifest.storedBytes);
-  let current = "";
-  const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, (current = name)));
-  const stored = async function* (): AsyncGenerator<Buffer> {
-    for await (const chunk of readBackupParts(manifest.parts, { get, key })) {
-      await pace(chunk.length);
-      progress.add(chunk.length);
-      yield chunk;
-    }
-  };
-  try {
-    await pipeline(
-      Readable.from(stored(), { objectMode: false }),
-      createZstdDecompressor(),
-      (source: AsyncIterable<Buffer>) => unpackDataDirectory(source, target, manifest.dataBytes),
-      { signal },
-    );
-  } catch (error) {
-    signal.throwIfAborted();
-    const diskFailure = translateDiskError(error);
-    if (diskFailure) throw diskFailure;
-    // A corrupt part usually fails to decompress before its digest is checked, so check the digest now.
-    if (!(error instanceof CorruptBackupPartError))
-      await verifyBackupParts(
-        manifest.parts.filter(({ name }) => name === current),
-        get,
-      );
-    throw error;
-  }
 }

@@ -28,7 +28,23 @@ export interface DataDirectoryEntry {
   readonly isDirectory: boolean;
 }
 
-/** Lists everything to back up, with each folder before its contents. */
+/** An entry that is being restored. Its content must be read to the end before the next entry. */
+export interface StreamedEntry extends Pick<DataDirectoryEntry, "name" | "bytes"> {
+  /** Absent for a directory. */
+  readonly content?: AsyncIterable<Buffer>;
+}
+
+export type DataFileReader = (entry: DataDirectoryEntry) => AsyncIterable<Buffer>;
+
+export const createDataFileReader =
+  (directory: string): DataFileReader =>
+  ({ name, bytes }) =>
+    createReadStream(join(directory, name), { highWaterMark: Math.min(CHUNK_BYTES, bytes + 1) });
+
+/**
+ * Lists everything to back up, with each folder before its contents. The order is part of the stored format
+ * (docs/design/differential-format.md).
+ */
 export async function listDataDirectory(directory: string): Promise<DataDirectoryEntry[]> {
   const found: DataDirectoryEntry[] = [];
   const walk = async (below: string): Promise<void> => {
@@ -56,9 +72,10 @@ export async function listDataDirectory(directory: string): Promise<DataDirector
 export async function* packDataDirectory(
   directory: string,
   entries: readonly DataDirectoryEntry[],
+  readFile = createDataFileReader(directory),
 ): AsyncGenerator<Buffer> {
   const tar = pack();
-  const filling = writeEntries(tar, directory, entries).catch((error: unknown) =>
+  const filling = writeEntries(tar, readFile, entries).catch((error: unknown) =>
     tar.destroy(error instanceof Error ? error : new Error(String(error))),
   );
   try {
@@ -71,7 +88,7 @@ export async function* packDataDirectory(
 
 async function writeEntries(
   tar: Pack,
-  directory: string,
+  readFile: DataFileReader,
   entries: readonly DataDirectoryEntry[],
 ): Promise<void> {
   const whileOpen = guardAgainstClose(tar);
@@ -85,7 +102,7 @@ async function writeEntries(
       sink = tar.entry({ name, size: bytes, mode: 0o640 }, (error) => (error ? reject(error) : resolve()));
     });
     taken.catch(() => undefined);
-    const file = createReadStream(join(directory, name), { highWaterMark: Math.min(CHUNK_BYTES, bytes + 1) });
+    const file = readFile({ name, bytes, isDirectory });
     for await (const chunk of file) if (sink?.write(chunk) === false) await whileOpen(waitForDrain(sink));
     sink?.end(null);
     await whileOpen(taken);
@@ -119,45 +136,56 @@ function guardAgainstClose(stream: Emitter): (step: Promise<void>) => Promise<vo
     });
 }
 
-/**
- * Unpacks into an empty directory and syncs everything to disk.
- * @throws Error if an entry is outside the directory or the files exceed `maxBytes` in total
- */
-export async function unpackDataDirectory(
+/** Unpacks a tar stream with `writeDataDirectory`. */
+export const unpackDataDirectory = (
   source: AsyncIterable<Buffer>,
   directory: string,
   maxBytes: number,
-): Promise<void> {
+): Promise<void> => writeDataDirectory(readTarEntries(source), directory, maxBytes);
+
+/** @throws Error for an entry that is neither a file nor a directory */
+export async function* readTarEntries(source: AsyncIterable<Buffer>): AsyncGenerator<StreamedEntry> {
   const tar = extract();
   const feeding = feed(source, tar);
   feeding.catch((error: Error) => tar.destroy(error));
+  for await (const entry of tar) {
+    const { name, type, size: bytes = 0 } = entry.header;
+    if (type === "directory") {
+      yield { name, bytes };
+      entry.resume();
+    } else if (type === "file") yield { name, bytes, content: entry as AsyncIterable<Buffer> };
+    else
+      throw new Error(
+        `the backup contains ${name} of type ${String(type)}, but only files and directories are allowed`,
+      );
+  }
+  await feeding;
+}
+
+/**
+ * Writes the entries into an empty directory and syncs everything to disk.
+ * @throws Error if an entry is outside the directory or the files exceed `maxBytes` in total
+ */
+export async function writeDataDirectory(
+  entries: AsyncIterable<StreamedEntry>,
+  directory: string,
+  maxBytes: number,
+): Promise<void> {
   const folders = new Set([directory]);
   const pendingSyncs: Promise<void>[] = [];
   let bytes = 0;
-  for await (const entry of tar) {
-    const { name, type, size = 0 } = entry.header;
+  for await (const { name, bytes: size, content } of entries) {
     const path = resolveEntryPath(directory, name);
     bytes += size;
     if (bytes > maxBytes)
       throw new Error(
         `the backup contains more than the ${maxBytes} bytes stated in its manifest. It may have been tampered with, so restore another backup`,
       );
-    if (type === "directory") {
-      await mkdir(path, { recursive: true, mode: 0o750 });
-      entry.resume();
-    } else if (type === "file") {
-      await mkdir(dirname(path), { recursive: true, mode: 0o750 });
-      pendingSyncs.push(
-        (await writeFileWithBackgroundSync(path, entry as AsyncIterable<Buffer>, 0o640)).onDisk,
-      );
-      if (pendingSyncs.length > MAX_PENDING_SYNCS) await pendingSyncs.shift();
-    } else
-      throw new Error(
-        `the backup contains ${name} of type ${String(type)}, but only files and directories are allowed`,
-      );
+    await mkdir(content ? dirname(path) : path, { recursive: true, mode: 0o750 });
+    if (content) pendingSyncs.push((await writeFileWithBackgroundSync(path, content, 0o640)).onDisk);
+    if (pendingSyncs.length > MAX_PENDING_SYNCS) await pendingSyncs.shift();
     folders.add(dirname(path));
   }
-  await feeding;
   await Promise.all(pendingSyncs);
   for (const folder of folders) await fsyncPath(folder);
 }

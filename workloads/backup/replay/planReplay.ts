@@ -7,6 +7,7 @@ import { compareSeries } from "../../../api/mysql/versions";
 import { verifyManifestSignature, BackupKeyError } from "../catalog/encryption";
 import { getClusterBackupFolder, isSingleBackupPath, describeMissingBackupParts } from "../catalog/layout";
 import { InvalidManifestError } from "../catalog/manifest";
+import { openBaseForRestore, UnrestorableDifferentialError } from "../differential/base";
 import {
   listBaseBackupPaths,
   listStoreObjects,
@@ -131,10 +132,11 @@ async function readBackup(
     if (manifest === undefined) return { problem: `${path} has no manifest, so it is not a backup` };
     verifyManifestSignature(path, manifest, key);
     const missing = describeMissingBackupParts(path, manifest, await listStoreObjects(store, path));
-    return missing.length > 0
-      ? { problem: `backup ${path} is incomplete: ${missing.join("; ")}` }
-      : { path, manifest };
+    if (missing.length > 0) return { problem: `backup ${path} is incomplete: ${missing.join("; ")}` };
+    await openBaseForRestore({ path, manifest }, { store, key });
+    return { path, manifest };
   } catch (error) {
+    if (error instanceof UnrestorableDifferentialError) return { problem: error.message };
     if (error instanceof InvalidManifestError || error instanceof BackupKeyError)
       return { problem: `backup ${path} cannot be used: ${getErrorMessage(error)}` };
     throw error;

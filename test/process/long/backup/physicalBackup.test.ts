@@ -120,7 +120,7 @@ describe.each([
     const result = await expectJobSuccess(startBackupJobProcess(cluster.directory, "backup", config));
     await Promise.all(writers.map((writer) => writer.stop()));
     path = config.path;
-    expect(listObjects(cluster, path)).toEqual(["data.0000.tar.zst", "manifest.json"]);
+    expect(listObjects(cluster, path)).toEqual(["data.0000.tar.zst", "hashes.0000.zst", "manifest.json"]);
     expect(result.storedBytes).toBeGreaterThan(22 * MIB);
     expect([listLeftoverFiles(config.scratch), listLeftoverFiles(join(cluster.directory, "tmp"))]).toEqual([
       [],
