@@ -66,7 +66,8 @@ spec:
                 - rule: self.at == oldSelf.at
                   fieldPath: .at
                   message: "spec.at: cannot be changed after creation. Create a new MySQLOperation."
-                - rule: self.timeout == oldSelf.timeout
+                # Releases up to 0.3.0 stored a default of 1h, which a manifest that is applied again omits.
+                - rule: "has(self.timeout) ? has(oldSelf.timeout) && self.timeout == oldSelf.timeout : !has(oldSelf.timeout) || oldSelf.timeout == '1h'"
                   fieldPath: .timeout
                   message: "spec.timeout: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: self.force == oldSelf.force
@@ -447,11 +448,11 @@ spec:
                   x-kubernetes-int-or-string: true
                   anyOf: [{ type: integer }, { type: string }]
                   maxLength: 20
-                  default: 1h
                   description: >-
                     Time limit after which the operation fails, capped at 7d. It is counted from creation or, with at:
                     window, from the start of the operation. An operation that is still queued at the limit is not
-                    started.
+                    started. If unset, the limit is 1h, but a running rebuild, restart, upgrade, reconfigure, start,
+                    unfence or verify operation fails only after 1h without progress.
                   x-kubernetes-validations:
                     - rule: "type(self) == string && self.matches('^([0-9]{1,6} ?(s|m|h|d) ?)+$') && !self.startsWith('0')"
                       messageExpression: >-
@@ -510,6 +511,16 @@ spec:
                       observedGeneration:
                         { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 progress: { type: string, maxLength: 16, description: "Completed steps / total steps, such as 1/3." }
+                lastProgress:
+                  type: object
+                  description: The last observed progress of a clone, restore, catch-up or comparison. Omitted if spec.timeout is set.
+                  properties:
+                    time: { type: string, format: date-time, description: "Time at which a counter last rose." }
+                    counters:
+                      type: object
+                      maxProperties: 256
+                      description: Highest value of each measure of progress. The names may change between releases.
+                      additionalProperties: { type: integer, format: int64 }
                 steps:
                   type: array
                   maxItems: 64

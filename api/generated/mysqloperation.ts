@@ -140,7 +140,7 @@ export interface MySQLOperationSpec {
   readonly skip?: MySQLOperationSpecSkip;
   /** When the operation starts. With window, it waits for one of the cluster's maintenance.windows without blocking other operations. Default: "now". */
   readonly at?: "now" | "window";
-  /** Time limit after which the operation fails, capped at 7d. It is counted from creation or, with at: window, from the start of the operation. An operation that is still queued at the limit is not started. Default: "1h". */
+  /** Time limit after which the operation fails, capped at 7d. It is counted from creation or, with at: window, from the start of the operation. An operation that is still queued at the limit is not started. If unset, the limit is 1h, but a running rebuild, restart, upgrade, reconfigure, start, unfence or verify operation fails only after 1h without progress. */
   readonly timeout?: number | string;
   /** How long after completion this object is deleted. It can be changed at any time. Default: "7d". */
   readonly ttl?: number | string;
@@ -163,6 +163,14 @@ export interface MySQLOperationStatusConditionsItem {
   readonly lastTransitionTime: string;
   /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
+}
+
+/** The last observed progress of a clone, restore, catch-up or comparison. Omitted if spec.timeout is set. */
+export interface MySQLOperationStatusLastProgress {
+  /** Time at which a counter last rose. */
+  readonly time?: string;
+  /** Highest value of each measure of progress. The names may change between releases. */
+  readonly counters?: Readonly<Record<string, number>>;
 }
 
 export interface MySQLOperationStatusStepsItem {
@@ -188,6 +196,8 @@ export interface MySQLOperationStatus {
   readonly conditions?: readonly MySQLOperationStatusConditionsItem[];
   /** Completed steps / total steps, such as 1/3. */
   readonly progress?: string;
+  /** The last observed progress of a clone, restore, catch-up or comparison. Omitted if spec.timeout is set. */
+  readonly lastProgress?: MySQLOperationStatusLastProgress;
   /** Steps of the operation, in order. */
   readonly steps?: readonly MySQLOperationStatusStepsItem[];
   /** State before the operation: the primary, and the previous values of the fields that the operation changed. */
@@ -205,7 +215,6 @@ export interface MySQLOperationStatus {
 /** MySQLOperationSpec with the schema's defaults filled in. */
 export interface DefaultedMySQLOperationSpec extends MySQLOperationSpec {
   readonly at: NonNullable<MySQLOperationSpec["at"]>;
-  readonly timeout: NonNullable<MySQLOperationSpec["timeout"]>;
   readonly ttl: NonNullable<MySQLOperationSpec["ttl"]>;
   readonly force: NonNullable<MySQLOperationSpec["force"]>;
 }
@@ -213,7 +222,6 @@ export interface DefaultedMySQLOperationSpec extends MySQLOperationSpec {
 /** The defaults of the schema, as the API server fills them in. */
 export const MySQLOperationDefaults = {
   at: "now",
-  timeout: "1h",
   ttl: "7d",
   force: false,
 } as const;

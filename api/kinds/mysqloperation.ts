@@ -54,8 +54,27 @@ export function applyOperationDefaults(spec: MySQLOperationSpec): DefaultedMySQL
  */
 export const MAX_OPERATION_TIMEOUT = "7d";
 
-/** Returns `timeout`, capped at MAX_OPERATION_TIMEOUT. */
-export function getOperationTimeout({ timeout }: Pick<DefaultedMySQLOperationSpec, "timeout">): string {
+const DEFAULT_OPERATION_TIMEOUT = "1h";
+
+/** These take longer the more data there is. The others must not take effect hours after the request. */
+const SIZE_DEPENDENT_TYPES: readonly MySQLOperationSpec["type"][] = [
+  "rebuild",
+  "restart",
+  "upgrade",
+  "reconfigure",
+  "start",
+  "unfence",
+  "verify",
+];
+
+/** Whether the timeout counts from the operation's last progress once it is running. */
+export const usesProgressTimeout = ({ type, timeout }: MySQLOperationSpec): boolean =>
+  timeout === undefined && SIZE_DEPENDENT_TYPES.includes(type);
+
+/** Returns `timeout` or its default, capped at MAX_OPERATION_TIMEOUT. */
+export function getOperationTimeout({
+  timeout = DEFAULT_OPERATION_TIMEOUT,
+}: Pick<MySQLOperationSpec, "timeout">): string {
   const isLonger = parseDurationMs(timeout) > parseDurationMs(MAX_OPERATION_TIMEOUT);
   return isLonger ? MAX_OPERATION_TIMEOUT : String(timeout);
 }

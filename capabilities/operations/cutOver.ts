@@ -3,6 +3,7 @@
  * primary detects this, applies the remaining transactions and opens for writes (agent/site/cutover.ts). A
  * forced promotion does not wait, provided that the external server is not seen to be writable.
  */
+import { getOperationTimeout } from "../../api/kinds/mysqloperation";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { formatExternalSourceName } from "../../api/kinds/externalSource";
 import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
@@ -135,11 +136,11 @@ async function executeEffect(
 }
 
 function buildAbortedOutcome(situation: OperationSituation): OperationDecision["end"] {
-  const { cancel, timeout } = situation.operation.spec;
+  const { spec } = situation.operation;
   const outcome = `This cluster is still a replica. If you made ${getSourceName(situation)} read-only, make it writable again.`;
-  return cancel === true
+  return spec.cancel === true
     ? buildCancelledOutcome(`Cancelled. ${outcome}`)
-    : buildFailedOutcome(`Timed out after ${timeout}. ${outcome}`, "TimedOut");
+    : buildFailedOutcome(`Timed out after ${getOperationTimeout(spec)}. ${outcome}`, "TimedOut");
 }
 
 /**

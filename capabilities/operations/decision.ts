@@ -1,7 +1,13 @@
 /** Defines the interface that each operation type implements, with its inputs and outputs. */
 import type { DefaultedCluster } from "../core/cluster/cluster";
 import type { ReconcileContext } from "../core/run/context";
-import type { OperationOutcome, DefaultedOperation, OperationStatus, OperationStepState } from "./status";
+import {
+  computeOperationDeadline,
+  type OperationOutcome,
+  type DefaultedOperation,
+  type OperationStatus,
+  type OperationStepState,
+} from "./status";
 import type { ObservedInstance } from "../core/cluster/instance";
 import type { ClusterMembers } from "../core/cluster/members/members";
 
@@ -24,6 +30,8 @@ export interface OperationDecision<Effect = unknown> {
   readonly waitsFor?: string;
   /** Additions to `status.before`, which are stored before the effect is executed. */
   readonly before?: Readonly<Record<string, string>>;
+  /** Counters that rise while the operation's own work advances (progress.ts). */
+  readonly workDone?: Readonly<Record<string, number>>;
   /** The side effect to execute. Each operation type defines its own effects. */
   readonly effect?: Effect;
   /** Ends the operation after the effect has been executed. */
@@ -96,12 +104,15 @@ export const buildCancelledOutcome = (result: string): OperationOutcome => ({
 export const CANCELLED_BEFORE_START = buildCancelledOutcome("Cancelled before the operation started.");
 
 export function buildTimeoutOutcome(
-  { spec, status }: DefaultedOperation,
+  operation: DefaultedOperation,
   waitsFor: string | undefined,
 ): OperationOutcome {
   const cause = waitsFor === undefined ? "" : ` while waiting for ${waitsFor}`;
-  const note = status?.phase === "Running" ? "" : " The operation never started.";
-  return buildFailedOutcome(`Timed out after ${spec.timeout}${cause}.${note}`, "TimedOut");
+  const note = operation.status?.phase === "Running" ? "" : " The operation never started.";
+  return buildFailedOutcome(
+    `Timed out after ${computeOperationDeadline(operation).limit}${cause}.${note}`,
+    "TimedOut",
+  );
 }
 
 /** Returns a value from `status.before`, which records the state before the operation. */

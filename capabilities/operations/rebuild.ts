@@ -125,7 +125,8 @@ function decide(situation: RebuildSituation, onlyFinish = false): OperationDecis
     return { steps, end: buildSucceededOutcome(describeResult(situation, names)) };
   }
   const stage = determineStage(situation, current);
-  if (stage.at === "cloning") return { steps, waitsFor: stage.why };
+  if (stage.at === "cloning")
+    return { steps, waitsFor: stage.why, workDone: measureRestore(situation, current) };
   const instance = situation.members.all.find(({ name }) => name === current);
   if (!instance)
     return {
@@ -136,6 +137,10 @@ function decide(situation: RebuildSituation, onlyFinish = false): OperationDecis
   if (onlyFinish) return { steps, waitsFor: "the current rebuild to finish" };
   return beginInstanceRebuild(situation, instance, steps);
 }
+
+/** A restore Job that makes no progress fails by itself, so one that is still under way counts as progress. */
+const measureRestore = ({ filling, now }: RebuildSituation, name: string): OperationDecision["workDone"] =>
+  filling?.[name] === undefined ? undefined : { [`${name}.restoringAtMs`]: now.getTime() };
 
 function describeResult(situation: RebuildSituation, names: readonly string[]): string {
   const filled = names.filter((name) => situation.claims.get(name)?.filled === true);

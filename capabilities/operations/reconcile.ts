@@ -21,11 +21,13 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
+import { recordOperationProgress } from "./progress";
 import {
   buildStartedOperationStatus,
   hasOperationTimedOut,
   updateOperationSteps,
   type OperationOutcome,
+  type OperationStatus,
   type DefaultedOperation,
 } from "./status";
 import {
@@ -173,10 +175,10 @@ async function executeNextStep(
   procedure: OperationProcedure,
   situation: OperationSituation,
 ): Promise<RecordedDecision> {
-  const { operation, now } = situation;
+  const { operation } = situation;
   const decision = decide(procedure, situation);
-  const { steps, effect, before } = decision;
-  const status = updateOperationSteps(operation.status ?? {}, steps, { now, ...selectWait(decision) });
+  const { effect, before } = decision;
+  const status = applyDecision(situation, decision);
   const onRecord = { ...status, observedGeneration: operation.metadata.generation };
   const stored = await writeRecordStatus(
     store,
@@ -188,12 +190,18 @@ async function executeNextStep(
       ? undefined
       : await procedure.act?.(context, { ...situation, operation: stored }, effect);
   if (!outcome) return { ...decision, onRecord: stored };
-  const after = updateOperationSteps(stored.status ?? {}, outcome.steps, { now, ...selectWait(outcome) });
+  const after = applyDecision({ ...situation, operation: stored }, outcome);
   return { ...outcome, onRecord: await writeRecordStatus(store, stored, after) };
 }
 
-const selectWait = ({ waitsFor }: OperationDecision): { readonly waitsFor?: string } =>
-  waitsFor === undefined ? {} : { waitsFor };
+function applyDecision(situation: OperationSituation, decision: OperationDecision): OperationStatus {
+  const { operation, now } = situation;
+  const status = updateOperationSteps(operation.status ?? {}, decision.steps, {
+    now,
+    waitsFor: decision.waitsFor,
+  });
+  return recordOperationProgress(status, situation, decision);
+}
 
 function decide(procedure: OperationProcedure, situation: OperationSituation): OperationDecision {
   const { operation, now, cluster } = situation;
@@ -202,8 +210,10 @@ function decide(procedure: OperationProcedure, situation: OperationSituation): O
     return { steps: operation.status?.steps ?? [], end };
   }
   const decision = operation.spec.cancel === true ? procedure.cancel(situation) : procedure.next(situation);
-  if (decision.end || !hasOperationTimedOut(operation, now)) return decision;
-  const end = buildTimeoutOutcome(operation, decision.waitsFor);
+  // Progress that was made while the controller was down counts too.
+  const updated = { ...operation, status: applyDecision(situation, decision) };
+  if (decision.end || !hasOperationTimedOut(updated, now)) return decision;
+  const end = buildTimeoutOutcome(updated, decision.waitsFor);
   return { steps: decision.steps, end, ...procedure.giveUp?.(situation, end) };
 }
 

@@ -9,6 +9,8 @@ import { formatDuration, parseDurationMs } from "../../api/kinds/duration";
 import type { DefaultedMySQLOperationSpec } from "../../api/generated/mysqloperation";
 import {
   getOperationTimeout,
+  MAX_OPERATION_TIMEOUT,
+  usesProgressTimeout,
   applyOperationDefaults,
   type MySQLOperation,
   type MySQLOperationStatus,
@@ -40,26 +42,47 @@ export interface OperationOutcome {
 const MAX_STEP_MESSAGE_LENGTH = 1_000;
 const FINAL_PHASES = ["Succeeded", "Failed", "Cancelled"];
 
-/** Applies the schema's defaults and caps the timeout. */
+/** Applies the schema's defaults. */
 export function normaliseOperation(operation: MySQLOperation): DefaultedOperation {
-  const spec = applyOperationDefaults(operation.spec);
-  return { ...operation, spec: { ...spec, timeout: getOperationTimeout(spec) } };
+  return { ...operation, spec: applyOperationDefaults(operation.spec) };
 }
 
 export function isOperationFinished({ status }: Pick<MySQLOperation, "status">): boolean {
   return FINAL_PHASES.includes(status?.phase ?? "");
 }
 
+export const isTimedByProgress = ({ spec, status }: DefaultedOperation): boolean =>
+  status?.phase === "Running" && usesProgressTimeout(spec);
+
 /**
  * The timeout counts from creation, so that an operation cannot run unexpectedly hours after it was
  * requested. With `at: window` it counts from the start instead, because the windows decide when the
- * operation may run.
+ * operation may run. `limit` follows "Timed out after".
  */
-export function hasOperationTimedOut({ metadata, spec, status }: DefaultedOperation, now: Date): boolean {
-  const start = spec.at === "window" ? status?.startTime : metadata.creationTimestamp;
-  const from = Date.parse(start ?? "") || now.getTime();
-  return now.getTime() - from >= parseDurationMs(spec.timeout);
+export function computeOperationDeadline(operation: DefaultedOperation): {
+  readonly atMs: number;
+  readonly limit: string;
+} {
+  const { metadata, spec, status = {} } = operation;
+  const start = spec.at === "window" ? status.startTime : metadata.creationTimestamp;
+  const startMs = Date.parse(start ?? "") || Infinity;
+  const timeout = getOperationTimeout(spec);
+  if (!isTimedByProgress(operation)) return { atMs: startMs + parseDurationMs(timeout), limit: timeout };
+  const times = [
+    status.startTime,
+    status.lastProgress?.time,
+    ...(status.steps ?? []).map(({ endTime }) => endTime),
+  ];
+  const stallsAtMs =
+    Math.max(startMs, ...times.map((time) => Date.parse(time ?? "") || 0)) + parseDurationMs(timeout);
+  const latestMs = startMs + parseDurationMs(MAX_OPERATION_TIMEOUT);
+  return stallsAtMs < latestMs
+    ? { atMs: stallsAtMs, limit: `${timeout} without progress` }
+    : { atMs: latestMs, limit: MAX_OPERATION_TIMEOUT };
 }
+
+export const hasOperationTimedOut = (operation: DefaultedOperation, now: Date): boolean =>
+  now.getTime() >= computeOperationDeadline(operation).atMs;
 
 /** Whether a finished operation has outlived its `ttl`. */
 export function isOperationExpired({ spec, status }: DefaultedOperation, now: Date): boolean {

@@ -75,7 +75,9 @@ async function pollComparison(
         steps: buildStep("Running"),
         waitsFor: `the primary to run the comparison: ${answer.refused}`,
       };
-    return evaluateVerifyReport(answer, situation.operation.spec.verify?.databases);
+    // A new primary starts again from the beginning, so each one has its own counter.
+    const workDone = { [`${leader.name}.compared`]: answer.tablesDone + answer.rows };
+    return { ...evaluateVerifyReport(answer, situation.operation.spec.verify?.databases), workDone };
   } catch (error) {
     if (!(error instanceof AgentTooOldError))
       return { steps: buildStep("Running"), waitsFor: `the primary to respond: ${getErrorMessage(error)}` };

@@ -1,6 +1,7 @@
 /** Tests a rebuild with `from: backup`, in which a Job restores the volume before the pod starts. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
+import { JOB_PROGRESS_ANNOTATION } from "../../api/wire/jobProgress";
 import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../test/kit/controller/backupHarness";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import type { StatefulSet } from "../../lib/kube/objects";
@@ -188,4 +189,20 @@ describe("chooseRebuildBackup", () => {
   ])("%s", (_, all, purged, choice) => {
     expect(choose(all(), purged)).toEqual(choice);
   });
+});
+
+test("a rebuild without a timeout continues for hours while its Job restores data", async () => {
+  await startRebuild();
+  w.startJobs();
+  for (const bytes of [1, 2, 3]) {
+    const pod = w.findJobPod(jobName())!;
+    const progress = JSON.stringify({ phase: "copying", bytes, totalBytes: 9, bytesPerSecond: 1 });
+    w.kube.put({
+      ...pod,
+      metadata: { ...pod.metadata, annotations: { [JOB_PROGRESS_ANNOTATION]: progress } },
+    });
+    w.nowMs += 3_000_000;
+    await w.run();
+  }
+  expect(w.status("act").phase).toBe("Running");
 });

@@ -63,7 +63,8 @@ export function requireMaintenanceWindow(change: OperationAdmissionChange): Vali
 
 /** A timeout above the maximum is accepted, but capped. */
 export function warnCappedTimeout(change: OperationAdmissionChange): ValidationProblem[] {
-  const { timeout } = applyOperationDefaults(change.next.spec);
+  const { timeout } = change.next.spec;
+  if (timeout === undefined) return [];
   if (!isNewOperation(change) || getOperationTimeout({ timeout }) === String(timeout)) return [];
   return [
     createAdvice(

@@ -1,6 +1,9 @@
 /** Builds MySQLOperation resources and reports their progress. */
 import { describeOperationStep } from "../../../api/kinds/operationSteps";
 import {
+  getOperationTimeout,
+  usesProgressTimeout,
+  MAX_OPERATION_TIMEOUT,
   MYSQLOPERATION_KIND,
   type MySQLOperation,
   type MySQLOperationSpec,
@@ -31,8 +34,7 @@ export const OPERATION_TIMING_FLAGS = {
   timeout: {
     type: "string",
     value: "DURATION",
-    defaultText: "1h",
-    help: "Maximum duration of the operation, for example 12h.",
+    help: "Maximum duration of the operation, for example 12h. By default, it fails after 1h without progress.",
   },
 } as const satisfies FlagDefinitions;
 
@@ -69,7 +71,8 @@ const WINDOW_WAIT_LIMIT_MS = 35 * 24 * 3_600_000;
 export function buildOperationAction(object: MySQLOperation): ResourceAction<MySQLOperation> {
   const { name, namespace } = object.metadata;
   const cancel = `kubectl porpoise cancel ${name} -n ${namespace}`;
-  const { at, timeout = OPERATION_TIMING_FLAGS.timeout.defaultText } = object.spec;
+  const longest = usesProgressTimeout(object.spec) ? MAX_OPERATION_TIMEOUT : getOperationTimeout({});
+  const { at, timeout = longest } = object.spec;
   const queuedMs = at === "window" ? WINDOW_WAIT_LIMIT_MS : DEFAULT_WAIT_LIMIT_MS;
   return {
     object,

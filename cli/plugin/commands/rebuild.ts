@@ -35,7 +35,7 @@ export const rebuildCommand = defineCommand({
 # Rebuild shop-2 by cloning another instance
 kubectl porpoise rebuild shop-2
 # Rebuild it from the latest backup, to avoid load on the other instances
-kubectl porpoise rebuild shop-2 --from=backup --timeout=12h`,
+kubectl porpoise rebuild shop-2 --from=backup`,
   async run(call) {
     const instances = [...call.words];
     const cluster = await findClusterByInstances(call, instances);
