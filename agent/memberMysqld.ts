@@ -70,6 +70,9 @@ export async function buildMemberMysqlOptions(
       return [...new Set([clusterId, ...former, ...knownUuids, ...serverUuids])];
     },
     othersReadScrypt: () => doAllPeersSupportScrypt(env.instance, intents, peers),
+    isIntendedVoter: () =>
+      intents.current()?.members.find(({ name }) => name === env.instance)?.role === "voter",
+    getBinlogLimit: () => intents.current()?.binlogLimit,
     host: store,
     holdClients,
     log: (text, fields) => log.info(fields ?? {}, text),

@@ -2576,8 +2576,23 @@ spec:
                       items: { type: object, properties: *fileFrom, x-kubernetes-validations: *oneFile }
                 logs:
                   type: object
-                  description: MySQL logs that the pods write to standard output, in addition to Porpoise's own log.
+                  description: MySQL logs that the pods write to standard output, in addition to Porpoise's own log, and the size of the binary logs.
                   properties:
+                    binary:
+                      type: object
+                      description: The binary logs on each instance's data volume.
+                      properties:
+                        maxSize:
+                          x-kubernetes-int-or-string: true
+                          anyOf: [{ type: integer }, { type: string }]
+                          maxLength: 20
+                          description: >-
+                            Total size above which an instance purges its oldest binary logs before they expire. Logs
+                            of the last 10 minutes and logs that are not archived yet are kept. Unlimited if unset.
+                          x-kubernetes-validations:
+                            - rule: *volumeSizeRule
+                              messageExpression: >-
+                                'spec.logs.binary.maxSize: must be a size; got %s. Use a value such as 50Gi.'.format([self])
                     error: { type: boolean, default: true, description: MySQL's error log. }
                     slow:
                       type: object
@@ -3191,6 +3206,12 @@ spec:
                         maxLength: 16,
                         description: "Lag of the binary log archive, such as 12s.",
                       }
+                    archived:
+                      type: object
+                      description: The archive's position, updated every five minutes. Reported only with spec.logs.binary.
+                      properties:
+                        gtids: { type: string, maxLength: 65536, description: "Transactions that instances may purge by size." }
+                        time: { type: string, format: date-time, description: "Time at which this position was recorded." }
                     keepingLogs:
                       type: array
                       maxItems: 64

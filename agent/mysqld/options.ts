@@ -4,6 +4,7 @@
  */
 import { SHARED_POLL_INTERVAL_MS } from "../pollTimer";
 import type { GtidText } from "../../api/mysql/gtid";
+import type { BinlogSizeLimit } from "../../api/wire/intent";
 import type { MemberId } from "../topology/member";
 import type { HostBootRecord } from "../store/record";
 import type { MemberEncryptionConfig } from "../../lib/keyring/manager";
@@ -111,6 +112,9 @@ export interface ManagedMysqldOptions {
    * exists.
    */
   holdClients?(): Promise<boolean>;
+  /** Whether this member is meant to be a voter, whose repair goes before a backup. */
+  isIntendedVoter?(): boolean;
+  getBinlogLimit?(): BinlogSizeLimit | undefined;
   readonly host: HostStateStore;
   readonly limits?: Partial<MysqldLimits>;
   log(text: string, fields?: Readonly<Record<string, unknown>>): void;

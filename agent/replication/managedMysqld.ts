@@ -8,6 +8,7 @@ import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wi
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import type { DesiredAccounts } from "../../api/wire/users";
+import { enforceBinlogSizeLimit } from "../mysqld/binlogLimit";
 import { watchMysqldCertificates } from "../mysqld/certificate";
 import { buildCloneStatus } from "../mysqld/cloneProgress";
 import { EventSchedulerManager } from "../mysqld/eventScheduler";
@@ -106,6 +107,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       this.runSerialised(failureMessage, work),
     );
     limitTemporaryFiles(this.server);
+    enforceBinlogSizeLimit(this.server, isResponsive);
     const { keyring, limits } = this.server;
     if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.filesMs).unref();
     if (keyring) watchTablespaceEncryption(this.server, isResponsive);

@@ -1730,6 +1730,12 @@ export interface MySQLClusterSpecMonitoring {
   readonly queriesFrom?: readonly MySQLClusterSpecMonitoringQueriesFromItem[];
 }
 
+/** The binary logs on each instance's data volume. */
+export interface MySQLClusterSpecLogsBinary {
+  /** Total size above which an instance purges its oldest binary logs before they expire. Logs of the last 10 minutes and logs that are not archived yet are kept. Unlimited if unset. */
+  readonly maxSize?: number | string;
+}
+
 /** The slow query log. */
 export interface MySQLClusterSpecLogsSlow {
   /** Set to false to disable the slow query log. Default: true. */
@@ -1766,8 +1772,10 @@ export interface MySQLClusterSpecLogsResources {
   readonly limits?: MySQLClusterSpecLogsResourcesLimits;
 }
 
-/** MySQL logs that the pods write to standard output, in addition to Porpoise's own log. */
+/** MySQL logs that the pods write to standard output, in addition to Porpoise's own log, and the size of the binary logs. */
 export interface MySQLClusterSpecLogs {
+  /** The binary logs on each instance's data volume. */
+  readonly binary?: MySQLClusterSpecLogsBinary;
   /** MySQL's error log. Default: true. */
   readonly error?: boolean;
   /** The slow query log. */
@@ -1928,7 +1936,7 @@ export interface MySQLClusterSpec {
   readonly backup?: MySQLClusterSpecBackup;
   /** Prometheus monitoring: a MySQL exporter in a separate pod, alerts and dashboards. An empty object ({}) enables all of them. The agents always expose their own metrics. */
   readonly monitoring?: MySQLClusterSpecMonitoring;
-  /** MySQL logs that the pods write to standard output, in addition to Porpoise's own log. */
+  /** MySQL logs that the pods write to standard output, in addition to Porpoise's own log, and the size of the binary logs. */
   readonly logs?: MySQLClusterSpecLogs;
   /** Creates a NetworkPolicy for the pods, which restricts the agents' port to members and the controller. Disabled if unset. */
   readonly networkPolicy?: MySQLClusterSpecNetworkPolicy;
@@ -2121,6 +2129,14 @@ export interface MySQLClusterStatusLastFailover {
   readonly discarded?: string;
 }
 
+/** The archive's position, updated every five minutes. Reported only with spec.logs.binary. */
+export interface MySQLClusterStatusBackupArchived {
+  /** Transactions that instances may purge by size. */
+  readonly gtids?: string;
+  /** Time at which this position was recorded. */
+  readonly time?: string;
+}
+
 /** Set if the storage driver rejected a snapshot of a volume in use. Backups with method snapshot then fall back to clone. */
 export interface MySQLClusterStatusBackupNoSnapshots {
   /** The affected StorageClass. Empty for volumes without a class. */
@@ -2139,6 +2155,8 @@ export interface MySQLClusterStatusBackup {
   readonly restorableTo?: string;
   /** Lag of the binary log archive, such as 12s. */
   readonly archiveLag?: string;
+  /** The archive's position, updated every five minutes. Reported only with spec.logs.binary. */
+  readonly archived?: MySQLClusterStatusBackupArchived;
   /** Instances that have suspended binary log purging because the logs have not been archived yet. */
   readonly keepingLogs?: readonly string[];
   /** Set if the storage driver rejected a snapshot of a volume in use. Backups with method snapshot then fall back to clone. */

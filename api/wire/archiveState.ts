@@ -2,6 +2,7 @@
 import { custom, fallback, pipe, transform } from "valibot";
 import {
   countSchema,
+  gtidSetSchema,
   objectSchema,
   listSchema,
   trueOrAbsentSchema,
@@ -62,6 +63,8 @@ export const ARCHIVE_STATE_SCHEMA = objectSchema({
   at: timestamp,
   /** The commit time of the newest archived transaction. Nothing changed between then and `to`. */
   lastCommit: maybe(timestamp),
+  /** The transactions that the archiver no longer needs to read. Releases up to 0.3.0 omit this. */
+  gtids: fallback(maybe(gtidSetSchema), undefined),
   /** The total size of all segments. */
   bytes: fallback(numberSchema, 0),
   /** Why archiving has stopped. Absent while it is working. */

@@ -76,6 +76,13 @@ const LOG_OUTPUT = objectSchema({
 });
 export type LogOutputSettings = InferMessage<typeof LOG_OUTPUT>;
 
+const BINLOG_SIZE_LIMIT = objectSchema({
+  maxBytes: countSchema,
+  /** Only these transactions may be purged by size. Absent if the cluster has no archive. */
+  archived: maybe(gtidSetSchema),
+});
+export type BinlogSizeLimit = InferMessage<typeof BINLOG_SIZE_LIMIT>;
+
 const TIMING = objectSchema({
   heartbeatMs: countSchema,
   /** Upper part of the election timeout's range; see agent/raft/timing.ts. */
@@ -156,6 +163,8 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
   bothFamilies: maybe(booleanSchema),
   /** By default only the error log is printed, as text. */
   logs: maybe(LOG_OUTPUT),
+  /** `spec.logs.binary.maxSize`. By default binary logs are purged only by age. */
+  binlogLimit: maybe(BINLOG_SIZE_LIMIT),
   /** Replicas with more replication lag are removed from `<c>-replicas`. */
   maxLagMs: countSchema,
   /** When the primary serves reads in `<c>-replicas` (`spec.services.replicas.usePrimary`). */

@@ -327,6 +327,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   })),
   buildCase("logs", (n) => ({
     logs: {
+      binary: { maxSize: `${n}Gi` },
       error: n === 1,
       general: n === 1,
       audit: n === 2,

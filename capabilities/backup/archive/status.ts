@@ -2,13 +2,15 @@
 import type { ClusterStatusContext, ClusterStatus } from "../../core/run/status/facts";
 import type { ObservedArchiver } from "../../core/run/observedBackups";
 import { computeArchiveLagMs, getArchivedUntilMs } from "./lag";
-import { getStateIfRecoveryWindowKnown } from "./state";
+import { getStateIfRecoveryWindowKnown, isArchiving } from "./state";
 import { formatRfc3339 } from "../../../lib/kube/time";
 
 type BackupStatus = NonNullable<ClusterStatus["backup"]>;
 
 /** How often restorableTo advances on an idle cluster. Each update costs a status write. */
 const IDLE_UPDATE_INTERVAL_MS = 300_000;
+/** Each new position is sent to every agent. */
+const POSITION_UPDATE_INTERVAL_MS = 300_000;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 
@@ -18,9 +20,26 @@ export function buildArchiveStatus({ cluster, observed, now }: ClusterStatusCont
   if (!archive) return {};
   const before = cluster.status?.backup ?? {};
   const { by: keepingLogs } = archive.logs;
+  const archived = cluster.spec.logs?.binary && buildArchivedPosition(archive, before, now);
   return {
-    backup: { ...buildRecoveryWindow(archive, before, now), ...(keepingLogs.length > 0 && { keepingLogs }) },
+    backup: {
+      ...buildRecoveryWindow(archive, before, now),
+      ...(archived && { archived }),
+      ...(keepingLogs.length > 0 && { keepingLogs }),
+    },
   };
+}
+
+/** A failing archiver may have found a fork, after which its GTIDs could stand for other transactions. */
+function buildArchivedPosition(
+  { state }: ObservedArchiver,
+  { archived }: BackupStatus,
+  now: Date,
+): BackupStatus["archived"] {
+  const gtids = isArchiving(state) ? state?.gtids : undefined;
+  if (gtids === undefined) return undefined;
+  const isRecent = now.getTime() - Date.parse(archived?.time ?? "") < POSITION_UPDATE_INTERVAL_MS;
+  return isRecent || archived?.gtids === gtids ? archived : { gtids, time: formatRfc3339(now) };
 }
 
 function buildRecoveryWindow(archive: ObservedArchiver, before: BackupStatus, now: Date): BackupStatus {

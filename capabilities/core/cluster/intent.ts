@@ -1,4 +1,5 @@
 /** Builds the intent: the desired state that the controller sends to the agents. */
+import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { bootstrapsWithData } from "../../../api/kinds/bootstrap";
 import type { ClusterIntent, DesiredMember } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -10,6 +11,7 @@ import { ANNOTATION } from "../../../api/kinds/labels";
 import { listDeclaredMembers, type DeclaredMember } from "../../../api/kinds/members";
 import { getMysqlMemoryBytes, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
+import { parseQuantity } from "../../../api/kinds/quantity";
 import { needsDualStackAddresses } from "../../../api/plan/services";
 import { deriveLogOutputSettings } from "../../../api/plan/logs";
 import { buildProxyPoolIntent } from "../../../api/plan/proxyPool";
@@ -106,6 +108,7 @@ export function buildAgentIntent(
     ...(keyRotation !== undefined && { keyRotation }),
     ...buildFencingIntent(cluster),
     ...buildLogIntent(cluster.spec),
+    ...buildBinlogLimitIntent(cluster),
     ...buildProxyPoolIntent(cluster.spec),
     ...(needsDualStackAddresses(cluster.spec) && { bothFamilies: true }),
     maxLagMs: parseDurationMs(services.replicas.maxLag),
@@ -152,6 +155,15 @@ const buildAccessIntent = ({
 function buildLogIntent(spec: DefaultedCluster["spec"]): Pick<ClusterIntent, "logs"> {
   const logs = deriveLogOutputSettings(spec);
   return logs === undefined ? {} : { logs };
+}
+
+/** While the position of an archive is unknown, nothing counts as archived. */
+function buildBinlogLimitIntent({ spec, status }: DefaultedCluster): Pick<ClusterIntent, "binlogLimit"> {
+  const maxSize = spec.logs?.binary?.maxSize;
+  if (maxSize === undefined) return {};
+  const maxBytes = Math.min(Math.ceil(parseQuantity(maxSize)), Number.MAX_SAFE_INTEGER);
+  const archived = resolveArchiveSettings(spec) && (status?.backup?.archived?.gtids ?? "");
+  return { binlogLimit: { maxBytes, archived } };
 }
 
 function buildFencingIntent(cluster: DefaultedCluster): Pick<ClusterIntent, "fenced"> {

@@ -356,6 +356,10 @@ const OTHERS: readonly AdmissionCase[] = [
     "spec.collation: must be the name of a collation; got german-1. Use a value such as utf8mb4_0900_ai_ci.",
   ),
   buildRejection(
+    clusterFixture({ logs: { binary: { maxSize: "50GB" } } }),
+    "spec.logs.binary.maxSize: must be a size; got 50GB. Use a value such as 50Gi.",
+  ),
+  buildRejection(
     operation({ timeout: "1 hour" }),
     "spec.timeout: must be a whole number of s, m, h or d; got 1 hour. Use a value such as 1h.",
   ),

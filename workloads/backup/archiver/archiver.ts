@@ -3,6 +3,7 @@
  * any failure it reports the error, waits, and resumes from the state in the store.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { formatGtidSet } from "../../../api/mysql/gtid";
 import type { ArchiverConfig } from "../../../api/wire/archive";
 import type { ArchiveState } from "../../../api/wire/archiveState";
 import { getErrorMessage } from "../../../lib/errorMessage";
@@ -12,7 +13,7 @@ import { readBackupKey } from "../catalog/encryption";
 import { openBinlogArchive, type StoredBinlogArchive } from "../replay/storedArchive";
 import { openBackupStore } from "../store/open";
 import type { BackupObjectStore } from "../store/store";
-import type { ArchiveStartPoint } from "./startPoint";
+import { getGtidsAfterSegment, type ArchiveStartPoint } from "./startPoint";
 import { CommittedGtidPoller } from "./committedGtidPoller";
 import { ArchiveContinuityCheck } from "./continuity";
 import { ForeignBackupDetector } from "./foreignBackups";
@@ -167,7 +168,7 @@ class Archiver {
       ...(hasReadStore && this.window()),
       at: new Date().toISOString(),
       bytes,
-      ...(last && { lastCommit: last.lastCommit }),
+      ...(last && { lastCommit: last.lastCommit, gtids: formatGtidSet(getGtidsAfterSegment(last)) }),
       ...(problem && { problem }),
     };
     await this.around.reportState(state).catch(() => undefined);

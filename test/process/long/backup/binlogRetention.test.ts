@@ -1,5 +1,10 @@
-/** A member that retains binary logs for the archive must keep them across a restart. */
-import { afterEach, expect, test } from "vitest";
+/** Members purge binary logs by age and by size, but retain those that the archive needs. */
+import { utimes } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, expect, onTestFinished, test } from "vitest";
+import { containsGtidText } from "../../../../agent/raft/logComparison";
+import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { LOOPBACK_PORTS, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/instance";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
@@ -41,4 +46,48 @@ test("retained binary logs survive expiry and a restart, and are purged once the
   await waitUntil("the intent", () => isAutoPurgeEnabled(only));
   await only.sql("FLUSH BINARY LOGS");
   expect(await listBinaryLogs(only)).not.toEqual(expect.arrayContaining([before[0]]));
+});
+
+test("the size limit purges old binary logs, except those that the archiver still needs", async () => {
+  cluster = await LoopbackCluster.start({ net: 50, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  const only = await cluster.waitForPrimary();
+  const archiver = ArchiverProcess.start({
+    directory: join(cluster.directory, "archiver"),
+    home: cluster.directory,
+    clusterId: cluster.intent.clusterId,
+    port: LOOPBACK_PORTS.mysql,
+    source: { host: only.host, port: LOOPBACK_PORTS.mysql },
+    password: TEST_MYSQL_ACCOUNTS.system.password,
+    tls: join(cluster.directory, "agent-tls"),
+  });
+  onTestFinished(() => archiver.kill());
+  const writeToNewLog = async (database: string): Promise<string> => {
+    await only.sql("FLUSH BINARY LOGS");
+    await only.sql(`CREATE DATABASE ${database}`);
+    return (await listBinaryLogs(only)).at(-1) ?? "";
+  };
+  await archiver.waitForState("the first round", ({ problem }) => problem === undefined, 30_000);
+  const lastArchived = await writeToNewLog("archived");
+  const [{ executed, datadir } = {}] = await only.sql("SELECT @@gtid_executed executed, @@datadir datadir");
+  const { gtids: archived } = await archiver.waitForState(
+    "the commit",
+    ({ gtids = "" }) => containsGtidText(gtids, String(executed)),
+    30_000,
+  );
+  await archiver.kill();
+  const unarchived = await writeToNewLog("unarchived");
+  const old = await listBinaryLogs(only);
+  const recent = [await writeToNewLog("recent"), await writeToNewLog("newest")];
+  const anHourAgo = new Date(Date.now() - 3_600_000);
+  for (const name of old) await utimes(join(String(datadir), name), anHourAgo, anHourAgo);
+
+  for (const { binlogLimit, kept } of [
+    { binlogLimit: { maxBytes: 1, archived }, kept: [lastArchived, unarchived, ...recent] },
+    { binlogLimit: { maxBytes: 1 }, kept: recent },
+  ]) {
+    await cluster.putIntent({ initialised: true, binlogLimit });
+    await waitUntil("the purge", async () => (await listBinaryLogs(only)).length <= kept.length, 30_000);
+    await sleep(1_000); // A purge that goes too far would continue immediately.
+    expect(await listBinaryLogs(only)).toEqual(kept);
+  }
 });
