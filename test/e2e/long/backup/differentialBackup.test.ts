@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { V1NodeList } from "@kubernetes/client-node";
 import { afterAll, beforeAll, expect } from "vitest";
 import { getBackupSizeBytes, type MySQLBackup } from "../../../../api/kinds/mysqlbackup";
 import { applyManifests, kubectlJson } from "../../../../sandbox/kube";
@@ -40,7 +41,11 @@ beforeAll(async () => {
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "5Gi" } } };
   const metadata = { name: "backups", namespace };
   await applyManifests([{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec }]);
+  // The sandbox's volumes are local, and an in-place restore mounts both the store and the data volume.
+  const nodes = await kubectlJson<V1NodeList>(["get", "nodes"]);
+  const node = nodes.items.find((one) => (one.spec?.taints ?? []).length === 0);
   await applyCluster(SHOP, {
+    pod: { nodeSelector: { "kubernetes.io/hostname": node?.metadata?.name } },
     instances: 1,
     backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
   });
