@@ -26,5 +26,7 @@ export const JOB_PROGRESS_SCHEMA = objectSchema({
   bytesPerSecond: amount,
   /** The current item, such as "table 3 of 17, shop.orders". */
   part: maybe(truncatedStringSchema(160)),
+  /** When the Job last made progress, in milliseconds since the epoch. Older releases omit this. */
+  advancedAtMs: maybe(amount),
 });
 export type JobProgress = InferMessage<typeof JOB_PROGRESS_SCHEMA>;

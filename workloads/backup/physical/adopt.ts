@@ -38,7 +38,7 @@ export async function adoptSnapshotVolume(
   const { data, options, snapshot } = config;
   const target = resolveRestoreDestination({ data });
   const path = `VolumeSnapshot ${snapshot}`;
-  const program = buildJobMysqldConfig(config, dependencies.signal);
+  const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
   const summary = { path, version: await readMysqldBinaryVersion(program) };
   const done = await readRestoreMarker(target);
   if (done?.path === path)

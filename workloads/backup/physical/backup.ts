@@ -111,7 +111,7 @@ export async function cloneBackupSource({
 }: BackupAttempt): Promise<ClonedBackupSource> {
   const { progress, signal } = around;
   const begunAt = new Date().toISOString();
-  const program = buildJobMysqldConfig(config, signal);
+  const program = buildJobMysqldConfig(config, signal, progress);
   const donor = await connectToCloneDonor(config, account);
   progress.phase("copying");
   await cloneIntoDirectory(data, { program, config, account, donor, progress }).finally(() => donor.close());

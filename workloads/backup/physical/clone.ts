@@ -19,8 +19,11 @@ const STALL_MS = 60_000;
 /** Each thread counts towards the donor's `max_connections`. */
 const THREADS = 4;
 
-const PROGRESS_QUERY =
-  "SELECT SUM(estimate) estimate, SUM(data) data, GROUP_CONCAT(state) states FROM performance_schema.clone_progress";
+/** No data is counted while the recipient creates or syncs its files, so file operations are progress too. */
+export const CLONE_PROGRESS_QUERY = `SELECT SUM(estimate) estimate, SUM(data) data, GROUP_CONCAT(state) states,
+  (SELECT SUM(count_star) FROM performance_schema.file_summary_by_event_name
+   WHERE event_name IN ('wait/io/file/innodb/innodb_clone_file', 'wait/io/file/innodb/innodb_data_file')) fileOperations
+  FROM performance_schema.clone_progress`;
 
 export interface RemoteCloneRequest {
   readonly program: JobMysqldConfig;
@@ -101,7 +104,7 @@ async function watchProgress(
   let movedAt = performance.now();
   for (;;) {
     await sleep(PROGRESS_POLL_MS, undefined, { signal });
-    const [row] = await server.query(PROGRESS_QUERY);
+    const [row] = await server.query(CLONE_PROGRESS_QUERY);
     progress.at(Number(row?.["data"] ?? 0), Number(row?.["estimate"] ?? 0));
     const now = JSON.stringify(row);
     if (now !== last) [last, movedAt] = [now, performance.now()];

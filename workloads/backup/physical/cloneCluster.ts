@@ -46,7 +46,7 @@ export async function cloneCluster(
   const clear = () => Promise.all([partial, scratch].map((one) => rm(one, { recursive: true, force: true })));
   await clear();
   try {
-    const program = buildJobMysqldConfig(config, dependencies.signal);
+    const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
     const account = await readReplicationCredentials(config.account);
     const progress = await withFreeSpaceCheck(config, dependencies.progress);
     const donor = await connectToCloneDonor(config, account);

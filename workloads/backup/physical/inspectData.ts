@@ -62,7 +62,10 @@ export async function startMysqldOnCopy(
     // The donor's replication channel was copied too, and refers to relay logs that do not exist here.
     await server.query("RESET REPLICA ALL");
     const tables = await server.query(TABLES);
-    for (const table of tables) await assertTableOpens(server, table);
+    for (const [index, table] of tables.entries()) {
+      program.progress?.part?.(`table ${index + 1} of ${tables.length}`);
+      await assertTableOpens(server, table);
+    }
     const [row] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
     const gtids = formatGtidSet(parseGtidSet(String(row?.["gtids"])));
     return { server, gtids, tables: tables.length, accounts: await listRestoredUserAccounts(server) };

@@ -16,6 +16,8 @@ import { summariseStartFailure } from "../../../api/wire/startFailure";
 import { KeyringManager, type MemberEncryptionConfig } from "../../../lib/keyring/manager";
 import { buildEncryptionOptions } from "../../../lib/keyring/options";
 import { isDatadirEncrypted } from "../../../lib/keyring/volume";
+import { createIoActivityProbe, waitWhileActive } from "./activity";
+import type { JobProgressTracker } from "./progress";
 
 export interface JobMysqldConfig {
   /** mysqld and its leading arguments. */
@@ -26,12 +28,15 @@ export interface JobMysqldConfig {
   readonly account?: { readonly user: string; readonly password: string };
   /** Set for an encrypted cluster, so that no data is written in plain text. */
   readonly encryption?: MemberEncryptionConfig;
+  /** Receives the progress of checks of the server's tables and pages. */
+  readonly progress?: JobProgressTracker;
 }
 
 export const buildJobMysqldConfig = (
   { mysqld = ["mysqld"], encryption }: Pick<BackupJobConfig, "mysqld" | "encryption">,
   signal: AbortSignal,
-): JobMysqldConfig => ({ command: mysqld, signal, ...(encryption && { encryption }) });
+  progress?: JobProgressTracker,
+): JobMysqldConfig => ({ command: mysqld, signal, progress, ...(encryption && { encryption }) });
 
 export type JobMysqldOptions = Readonly<Record<string, string>>;
 export type SqlResultRow = Readonly<Record<string, unknown>>;
@@ -45,6 +50,23 @@ const LOW_MEMORY_OPTIONS: JobMysqldOptions = {
   table_definition_cache: "400",
   // All pods on a node share one limit on asynchronous I/O requests, and members need them more.
   innodb_use_native_aio: "OFF",
+  // No Job reads these statistics, and the first two grow with the number of tables.
+  performance_schema_max_table_instances: "0",
+  performance_schema_max_table_handles: "0",
+  performance_schema_digests_size: "0",
+  performance_schema_error_size: "0",
+  performance_schema_events_statements_history_size: "0",
+  performance_schema_events_statements_history_long_size: "0",
+  performance_schema_accounts_size: "0",
+  performance_schema_hosts_size: "0",
+  performance_schema_users_size: "0",
+};
+
+const ONE_YEAR_SECONDS = "31536000";
+/** A session may wait for a slow store, or stay idle for hours while another one copies a large table. */
+const SESSION_TIMEOUT_OPTIONS: JobMysqldOptions = {
+  wait_timeout: ONE_YEAR_SECONDS,
+  net_write_timeout: ONE_YEAR_SECONDS,
 };
 
 /** Disables features that a temporary server never needs. */
@@ -76,8 +98,8 @@ export const NON_DURABLE_MYSQLD_OPTIONS: JobMysqldOptions = {
 
 const POLL_MS = 50;
 const ACCESS_DENIED = 1045;
-/** Enough time to flush a small buffer pool to a busy disk. */
-const SHUTDOWN_TIMEOUT_MS = 300_000;
+/** A shutdown may take any time while it flushes the buffer pool, but only this long without any I/O. */
+const SHUTDOWN_IDLE_MS = 300_000;
 const MAX_ERROR_LINES = 20;
 
 /** Returns the binary's version, such as "9.7.4". */
@@ -199,6 +221,7 @@ export class JobMysqld {
       ...LOW_MEMORY_OPTIONS,
       ...ISOLATION_OPTIONS,
       ...options,
+      ...SESSION_TIMEOUT_OPTIONS,
       ...keyringOptions,
       datadir,
       tmpdir: runDirectory,
@@ -258,16 +281,14 @@ export class JobMysqld {
   async stop(): Promise<void> {
     await this.sessions.end().catch(() => undefined);
     this.child.kill("SIGTERM");
-    const timer = new AbortController();
-    const timeout = sleep(SHUTDOWN_TIMEOUT_MS, undefined, { signal: timer.signal }).catch(() => undefined);
-    const exitStatus = await Promise.race([this.exited, timeout]);
-    timer.abort();
+    const isFlushing = createIoActivityProbe(this.child.pid ?? process.pid);
+    const exitStatus = await waitWhileActive(this.exited, isFlushing, SHUTDOWN_IDLE_MS);
     await this.kill();
     this.signal.throwIfAborted();
     if (exitStatus !== "code 0")
       throw this.buildError(
         "mysqld did not shut down cleanly",
-        exitStatus ?? `timed out after ${SHUTDOWN_TIMEOUT_MS / 60_000} minutes`,
+        exitStatus ?? `it made no progress for ${SHUTDOWN_IDLE_MS / 60_000} minutes`,
       );
   }
 

@@ -24,17 +24,32 @@ const REPORT_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 5_000;
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
+/** The rate is averaged over a minute of reports, so that the remaining time does not jump. */
+const RATE_SAMPLES = 30;
+const STALL_MINUTES = 60;
+
+export interface JobStallDetection {
+  /** Tells whether work that counts no bytes has been done since the last call. */
+  isActive(): boolean;
+  /** Called once, after an hour without progress or activity. */
+  onStall(error: Error): void;
+}
+
 export class JobProgressReporter implements JobProgressTracker {
-  private current: JobProgress = { phase: "starting", bytes: 0, totalBytes: 0, bytesPerSecond: 0 };
-  private before = { bytes: 0, at: performance.now() };
+  private current: Omit<JobProgress, "bytesPerSecond"> = { phase: "starting", bytes: 0, totalBytes: 0 };
+  private samples = [{ bytes: 0, at: performance.now() }];
+  private lastAdvance = { position: "", at: performance.now(), epochMs: Date.now() };
   private lastReported = "";
   private readonly timer = setInterval(() => void this.report(), REPORT_INTERVAL_MS).unref();
 
-  constructor(private readonly publish: (progress: JobProgress) => Promise<void>) {}
+  constructor(
+    private readonly publish: (progress: JobProgress) => Promise<void>,
+    private readonly stall?: JobStallDetection,
+  ) {}
 
   phase(phase: Phase, totalBytes = 0): void {
-    this.current = { phase, bytes: 0, totalBytes, bytesPerSecond: 0 };
-    this.before = { bytes: 0, at: performance.now() };
+    this.current = { phase, bytes: 0, totalBytes };
+    this.samples = [{ bytes: 0, at: performance.now() }];
   }
 
   add(bytes: number): void {
@@ -55,15 +70,41 @@ export class JobProgressReporter implements JobProgressTracker {
 
   /** Never rejects: a backup does not fail because its progress cannot be reported. */
   private async report(): Promise<void> {
-    const [{ bytes }, at] = [this.current, performance.now()];
-    const seconds = (at - this.before.at) / 1_000;
-    const bytesPerSecond = Math.max(0, Math.round((bytes - this.before.bytes) / seconds));
-    this.before = { bytes, at };
-    this.current = { ...this.current, bytesPerSecond };
-    const text = JSON.stringify(this.current);
+    this.detectStall();
+    const progress = {
+      ...this.current,
+      bytesPerSecond: this.sampleRate(),
+      advancedAtMs: this.lastAdvance.epochMs,
+    };
+    const text = JSON.stringify(progress);
     if (text === this.lastReported) return;
     this.lastReported = text;
-    await this.publish(this.current).catch(() => undefined);
+    await this.publish(progress).catch(() => undefined);
+  }
+
+  private sampleRate(): number {
+    const latest = { bytes: this.current.bytes, at: performance.now() };
+    const [oldest = latest] = this.samples;
+    this.samples = [...this.samples, latest].slice(-RATE_SAMPLES);
+    return Math.max(
+      0,
+      Math.round((1_000 * (latest.bytes - oldest.bytes)) / Math.max(1, latest.at - oldest.at)),
+    );
+  }
+
+  private detectStall(): void {
+    const [position, at] = [JSON.stringify(this.current), performance.now()];
+    if (this.stall?.isActive() === true || position !== this.lastAdvance.position)
+      this.lastAdvance = { position, at, epochMs: Date.now() };
+    if (!this.stall || at - this.lastAdvance.at < STALL_MINUTES * 60_000) return;
+    this.close();
+    const { phase, part } = this.current;
+    const step = part === undefined ? phase : `${phase} ${part}`;
+    this.stall.onStall(
+      new Error(
+        `the Job made no progress for ${STALL_MINUTES} minutes while ${step}. Check its volume, and the store or server that it uses`,
+      ),
+    );
   }
 }
 

@@ -94,7 +94,7 @@ async function verifyAndRecord({
   donor.close();
   const { version, options } = donor;
   progress.phase("checking");
-  const program = buildJobMysqldConfig(config, signal);
+  const program = buildJobMysqldConfig(config, signal, progress);
   const datadir = getVolumeDatadir(config.scratch);
   await runCrashRecovery(program, datadir, { options });
   const opened = await verifyCopiedData(

@@ -32,7 +32,7 @@ function createHeapMeter() {
       collectGarbage();
       samples.push(process.memoryUsage().heapUsed);
     },
-    getGrowthBytes: (): number => samples[1]! - samples[0]!,
+    getGrowthBytes: (): number => samples[1] - samples[0],
   };
 }
 

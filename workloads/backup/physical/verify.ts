@@ -63,20 +63,30 @@ export async function findCorruptPage({
   datadir,
   options,
 }: CopiedDataDirectory): Promise<Corruption | undefined> {
-  const { command, encryption, signal } = program;
+  const { command, encryption, signal, progress } = program;
   const keys: MasterKeyLookup = encryption
     ? await new KeyringManager({ datadir, command, encryption }).loadBinlogKeys()
     : () => undefined;
   async function* read(files: readonly string[]): AsyncGenerator<Buffer> {
     for (const file of files)
-      yield* createReadStream(join(datadir, file), { highWaterMark: CHUNK_BYTES, signal });
+      for await (const chunk of createReadStream(join(datadir, file), {
+        highWaterMark: CHUNK_BYTES,
+        signal,
+      })) {
+        progress?.add((chunk as Buffer).length);
+        yield chunk;
+      }
   }
   // The system tablespace may span several files, listed as "name:size;name:size".
   const system = (options["innodb_data_file_path"] ?? "ibdata1")
     .split(";")
     .map((one) => one.replace(/:.*/, ""));
-  const others = (await listDataDirectory(datadir)).filter(
-    (one) => !one.isDirectory && TABLESPACE_FILE.test(one.name),
+  const entries = await listDataDirectory(datadir);
+  const others = entries.filter((one) => !one.isDirectory && TABLESPACE_FILE.test(one.name));
+  const checked = [...entries.filter(({ name }) => system.includes(name)), ...others];
+  progress?.phase(
+    "checking",
+    checked.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   for (const files of [system, ...others.map(({ name }) => [name])]) {
     const { corrupt } = await checkTablespace(read(files), keys);
@@ -106,7 +116,7 @@ async function lookUpTable(
 }
 
 /** @param innodbName "database/table", as InnoDB writes it in file names */
-function describeCorruption({ file, page, fault }: Corruption, innodbName = file): string {
+export function describeCorruption({ file, page, fault }: Corruption, innodbName = file): string {
   const [, database, table] = /^([^/]+)\/([^/#.]+)/.exec(innodbName) ?? [];
   const decoded = `${database}.${table}`.replace(/@([0-9a-f]{4})/g, (_, code: string) =>
     String.fromCharCode(Number.parseInt(code, 16)),
