@@ -64,7 +64,7 @@ export async function restorePhysicalBackup(
   if (marker?.path === plan.path && config.to === undefined) return { ...plan, accounts: marker.accounts };
   const partial = getPartialDatadir(target);
   if (!isSnapshotVolume(config)) await removeLeftovers(partial, config);
-  const program = buildJobMysqldConfig(config, dependencies.signal);
+  const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
   await assertSuitable(plan, program, config);
   await assertDataKeyMatches(plan.path, plan.manifest, config.encryption);
   try {
@@ -223,7 +223,7 @@ async function assertSuitable(
     // A live server on the same volume keeps writing during the restore.
     spareBytes:
       (beside ? RESERVED_VOLUME_FRACTION * blocks * bsize : 0) +
-      (way && way.plan.pieces.length > 0 ? REPLAY_BATCH_BYTES : 0),
+      (way && way.plan.pieces.length > 0 ? 2 * REPLAY_BATCH_BYTES : 0),
   });
   if (problem !== undefined) throw new Error(problem);
 }

@@ -4,7 +4,7 @@
  * server ID, so both cases must be handled explicitly.
  */
 import { randomBytes } from "node:crypto";
-import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -26,9 +26,9 @@ import {
 const ACCOUNT = "porpoise-replay";
 const ACCOUNT_FILE = "account.sql";
 
-const POLL_INTERVAL_MS = 500;
+const POLL_INTERVAL_MS = 250;
 /** One idle poll is not enough, because the applier may be about to read the next transaction. */
-const MAX_IDLE_POLLS = 4;
+const MAX_IDLE_POLLS = 8;
 
 /**
  * Uses a member's applier settings (agent/mysqld/config.ts), so that the result is the same. Grant tables
@@ -44,6 +44,11 @@ const buildApplierOptions = (folder: string): JobMysqldOptions => ({
   relay_log: join(folder, "log"),
   relay_log_index: join(folder, "log.index"),
   relay_log_recovery: "OFF",
+  // A batch may have to be applied a second time.
+  relay_log_purge: "OFF",
+  // The replication status tables work without instruments.
+  performance_schema_instrument: "%=OFF",
+  performance_schema_consumer_global_instrumentation: "OFF",
   // Otherwise transactions with this server's ID are skipped silently.
   replicate_same_server_id: "ON",
   // Needed for accounts with partial revokes, and harmless if there are none.
@@ -53,6 +58,23 @@ const buildApplierOptions = (folder: string): JobMysqldOptions => ({
   innodb_doublewrite: "OFF",
   innodb_redo_log_capacity: "256M",
 });
+
+/**
+ * Saves the update of the applier's position in every transaction, but accepts only row events. MySQL has this
+ * mode since 8.0.27.
+ */
+const GTID_ONLY_CHANNEL = "/*!80027 , SOURCE_AUTO_POSITION = 1, REQUIRE_ROW_FORMAT = 1, GTID_ONLY = 1 */";
+const ANY_FORMAT_CHANNEL = ", SOURCE_AUTO_POSITION = 0 /*!80027 , REQUIRE_ROW_FORMAT = 0, GTID_ONLY = 0 */";
+
+interface RelayLogBatch {
+  readonly files: readonly string[];
+  readonly gtids: GtidSet;
+  onProgress(applied: number): void;
+}
+
+async function renameFiles(from: readonly string[], to: readonly string[]): Promise<void> {
+  for (const [index, file] of from.entries()) await rename(file, to[index] as string);
+}
 
 export interface BinlogApplierOptions {
   readonly datadir: string;
@@ -88,6 +110,8 @@ export class BinlogApplier {
     try {
       await rm(join(folder, ACCOUNT_FILE));
       await server.query("RESET REPLICA ALL");
+      // Data that is discarded after any failure needs no crash recovery. The setting is stored with the data.
+      await server.query("ALTER INSTANCE DISABLE INNODB REDO_LOG");
       if (skip.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(skip)}'`);
       return applier;
     } catch (error) {
@@ -97,32 +121,61 @@ export class BinlogApplier {
   }
 
   /**
-   * Applies these files from the relay log folder and removes them.
+   * Applies these files and removes them. They must be in the relay log folder, and not be named `log.*`.
    * @param gtids all transactions in the files
    * @param onProgress receives the fraction that has been applied
    * @throws Error with MySQL's message, which names the transaction
    */
-  async apply(logs: readonly string[], gtids: GtidSet, onProgress: (applied: number) => void): Promise<void> {
+  async apply(
+    files: readonly string[],
+    gtids: GtidSet,
+    onProgress: (applied: number) => void,
+  ): Promise<void> {
+    const batch = { files: files.map((file) => join(this.folder, file)), gtids, onProgress };
+    // A privileged session can log statements, which the fast channel rejects. The second attempt skips the
+    // transactions that the first one applied.
+    const failure =
+      (await this.runChannel(GTID_ONLY_CHANNEL, batch)) && (await this.runChannel(ANY_FORMAT_CHANNEL, batch));
+    if (failure !== undefined) throw new Error(failure);
+    for (const file of batch.files) await rm(file);
+  }
+
+  /** @returns why the batch was not applied completely */
+  private async runChannel(settings: string, batch: RelayLogBatch): Promise<string | undefined> {
     const { server, folder } = this;
-    await writeFile(join(folder, "log.index"), logs.map((name) => `${join(folder, name)}\n`).join(""));
+    const { files } = batch;
     await server.query(
-      `CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'archive.invalid', SOURCE_USER = 'none', SOURCE_AUTO_POSITION = 0, RELAY_LOG_FILE = '${logs[0] ?? ""}', RELAY_LOG_POS = 4`,
+      `CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'archive.invalid', SOURCE_USER = 'none' ${settings}`,
     );
+    // A GTID-only channel cannot be pointed at a file, so the files replace empty relay logs of its own. It
+    // keeps the first and the last.
+    for (let count = 0; count <= files.length; count += 1) await server.query("FLUSH RELAY LOGS");
+    const index = await readFile(join(folder, "log.index"), "utf8");
+    const logs = index
+      .trimEnd()
+      .split("\n")
+      .slice(-files.length - 1, -1);
+    await renameFiles(files, logs);
     await server.query("START REPLICA SQL_THREAD");
-    for (let idle = 0; idle < MAX_IDLE_POLLS;) {
+    const failure = await this.waitUntilApplied(batch);
+    await server.query("STOP REPLICA");
+    await renameFiles(logs, files);
+    await server.query("RESET REPLICA ALL");
+    for (const name of await readdir(folder)) if (name.startsWith("log.")) await rm(join(folder, name));
+    return failure;
+  }
+
+  private async waitUntilApplied({ gtids, onProgress }: RelayLogBatch): Promise<string | undefined> {
+    for (let idle = 0; ; await sleep(POLL_INTERVAL_MS)) {
       const state = await this.readState();
       const remaining = subtractGtidSet(gtids, state.executed);
       onProgress(1 - countGtids(remaining) / Math.max(1, countGtids(gtids)));
-      if (remaining.size === 0) return this.clear();
-      if (state.failure !== undefined) throw new Error(`binary log replay failed: ${state.failure}`);
+      if (remaining.size === 0) return undefined;
+      if (state.failure !== undefined) return `binary log replay failed: ${state.failure}`;
+      if (idle === MAX_IDLE_POLLS)
+        return `binary log replay finished without applying ${formatGtidSet(remaining)}`;
       idle = state.isIdle ? idle + 1 : 0;
-      await sleep(POLL_INTERVAL_MS);
     }
-    const { executed } = await this.readState();
-    const remaining = subtractGtidSet(gtids, executed);
-    if (remaining.size > 0)
-      throw new Error(`binary log replay finished without applying ${formatGtidSet(remaining)}`);
-    return this.clear();
   }
 
   private async readState(): Promise<ApplierState> {
@@ -132,15 +185,9 @@ export class BinlogApplier {
     return { executed: parseGtidSet(String(executed?.["gtids"])), ...evaluateApplierStatus(status, workers) };
   }
 
-  /** Resets the channel before removing the files, because mysqld writes to the last one while it is open. */
-  private async clear(): Promise<void> {
-    await this.server.query("STOP REPLICA");
-    await this.server.query("RESET REPLICA ALL");
-    for (const name of await readdir(this.folder)) await rm(join(this.folder, name));
-  }
-
   /** Shuts down cleanly so that the data needs no recovery. */
   async stop(): Promise<void> {
+    await this.server.query("ALTER INSTANCE ENABLE INNODB REDO_LOG");
     await this.server.query(`DROP USER IF EXISTS '${ACCOUNT}'@localhost`);
     await this.server.stop();
     await rm(this.folder, { recursive: true, force: true });

@@ -1,9 +1,10 @@
 /**
- * Replays the archive on top of a backup, up to the plan's target. The volume needs space for one batch of
- * binary logs in addition to the data.
+ * Replays the archive on top of a backup, up to the plan's target. The next batch of binary logs is
+ * downloaded while one is applied, so the volume needs space for two in addition to the data.
  */
 import { createWriteStream } from "node:fs";
 import { stat, truncate } from "node:fs/promises";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import type { ArchiveSegment } from "../../../api/wire/archive";
@@ -18,15 +19,16 @@ import { POD_ENV } from "../../../api/wire/paths";
 import { compareSeries, getMysqlSeriesName } from "../../../api/mysql/versions";
 import type { BackupJobDependencies } from "../physical/backup";
 import { translateDiskError } from "../physical/diskErrors";
-import { readMysqldBinaryVersion, type JobMysqldOptions, type JobMysqldConfig } from "../physical/mysqld";
+import { readMysqldBinaryVersion, type JobMysqldConfig } from "../physical/mysqld";
 import type { ByteRateLimiter } from "../physical/rateLimiter";
 import { BinlogApplier } from "./applier";
 import type { PointInTimeRecoveryPlan } from "./plan";
+import { buildReplaySizeOptions } from "./sizing";
 import type { StoredBinlogArchive } from "./storedArchive";
 
 const MIB = 2 ** 20;
 /** The uncompressed size of a batch. A segment is never split, whatever its size. */
-export const REPLAY_BATCH_BYTES = 256 * MIB;
+export const REPLAY_BATCH_BYTES = 128 * MIB;
 
 export interface BinlogReplayOptions {
   readonly plan: PointInTimeRecoveryPlan;
@@ -51,10 +53,11 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
     plan.pieces.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   const folder = getReplayLogDirectory(datadir);
-  const options = { ...plan.base.manifest.options, ...buildMemoryOptions(process.env) };
+  const sizes = buildReplaySizeOptions(Number(process.env[POD_ENV.memory]) || 0, availableParallelism());
+  const options = { ...plan.base.manifest.options, ...sizes };
   const applier = await BinlogApplier.start(program, { datadir, folder, options, skip: plan.skipped });
   try {
-    for (let done = 0; done < plan.pieces.length;) done = await replayBatch(applier, folder, done, context);
+    await replayBatches(applier, folder, context);
     await applier.stop();
   } catch (error) {
     around.signal.throwIfAborted();
@@ -76,38 +79,55 @@ async function assertReadable(pieces: readonly ArchiveSegment[], program: JobMys
     );
 }
 
-/** The buffer pool gets half of the Job's memory, minus what mysqld and this process need otherwise. */
-function buildMemoryOptions({
-  [POD_ENV.memory]: limit,
-}: Readonly<Record<string, string | undefined>>): JobMysqldOptions {
-  const pool = Math.floor((Number(limit ?? 0) / 2 - 256 * MIB) / MIB);
-  return pool > 64 ? { innodb_buffer_pool_size: `${pool}M` } : {};
+/** Consecutive segments and the files that hold them. */
+interface DownloadedBatch {
+  readonly segments: readonly ArchiveSegment[];
+  readonly files: readonly string[];
 }
 
-/** @returns the total number of segments replayed so far */
-async function replayBatch(
-  applier: BinlogApplier,
+/** No download is in progress when this returns or throws. */
+export async function replayBatches(
+  applier: Pick<BinlogApplier, "apply">,
+  folder: string,
+  context: Omit<BinlogReplayOptions, "program">,
+): Promise<void> {
+  const { plan, around } = context;
+  const failure = new AbortController();
+  const signal = AbortSignal.any([around.signal, failure.signal]);
+  const download = (from: number) =>
+    downloadBatch(folder, from, { ...context, around: { ...around, signal } });
+  let next = download(0);
+  try {
+    for (let [downloaded, appliedBytes] = [0, 0]; downloaded < plan.pieces.length;) {
+      const { segments, files } = await next;
+      downloaded += segments.length;
+      next = download(downloaded);
+      next.catch(() => undefined); // The error is thrown when the batch's turn comes.
+      const storedBytes = segments.reduce((sum, { bytes }) => sum + bytes, 0);
+      await applier.apply(files, collectTargetGtids(segments, plan), (fraction) =>
+        around.progress.at(appliedBytes + Math.floor(fraction * storedBytes)),
+      );
+      appliedBytes += storedBytes;
+    }
+  } finally {
+    failure.abort();
+    await next.catch(() => undefined);
+  }
+}
+
+async function downloadBatch(
   folder: string,
   from: number,
-  context: BinlogReplayOptions,
-): Promise<number> {
+  context: Omit<BinlogReplayOptions, "program">,
+): Promise<DownloadedBatch> {
   const { plan, batchBytes = REPLAY_BATCH_BYTES } = context;
-  const { pieces } = plan;
-  const logs: string[] = [];
-  let [to, unpacked] = [from, 0];
-  for (; to < pieces.length && unpacked < batchBytes; to += 1) {
-    const name = `log.${String(to - from + 1).padStart(6, "0")}`;
-    unpacked += await downloadSegment(join(folder, name), to, context);
-    logs.push(name);
+  const files: string[] = [];
+  for (let [at, unpacked] = [from, 0]; at < plan.pieces.length && unpacked < batchBytes; at += 1) {
+    const name = `segment.${at}`;
+    unpacked += await downloadSegment(join(folder, name), at, context);
+    files.push(name);
   }
-  const { progress } = context.around;
-  const bytesOf = (part: readonly ArchiveSegment[]): number =>
-    part.reduce((sum, { bytes }) => sum + bytes, 0);
-  const [before, own] = [bytesOf(pieces.slice(0, from)), bytesOf(pieces.slice(from, to))];
-  await applier.apply(logs, collectTargetGtids(pieces.slice(from, to), plan), (part) =>
-    progress.at(before + Math.floor(part * own)),
-  );
-  return to;
+  return { segments: plan.pieces.slice(from, from + files.length), files };
 }
 
 /** Returns the segments' transactions, excluding any after the target. */
@@ -120,7 +140,7 @@ function collectTargetGtids(pieces: readonly ArchiveSegment[], { gtids }: PointI
 async function downloadSegment(
   file: string,
   at: number,
-  { plan, archive, around, pace }: BinlogReplayOptions,
+  { plan, archive, around, pace }: Omit<BinlogReplayOptions, "program">,
 ): Promise<number> {
   const segment = plan.pieces[at] as ArchiveSegment;
   try {

@@ -105,7 +105,12 @@ beforeAll(async () => {
     "CREATE TABLE app.old (id INT PRIMARY KEY) ENGINE=MyISAM",
     "INSERT INTO app.old VALUES (1)",
     "CREATE EVENT app.sweep ON SCHEDULE EVERY 1 SECOND DO DELETE FROM app.orders",
-    ...insert(100, 150),
+    ...insert(100, 120),
+    // A replay must also accept what a privileged session logs as statements.
+    "SET SESSION binlog_format=STATEMENT",
+    ...insert(120, 125),
+    "SET SESSION binlog_format=ROW",
+    ...insert(125, 150),
   );
   // The second server catches up like a replica that is about to be promoted.
   await first.sql("CREATE USER repl@'%' IDENTIFIED BY 'x'", "GRANT REPLICATION SLAVE ON *.* TO repl@'%'");
