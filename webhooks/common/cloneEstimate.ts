@@ -18,6 +18,18 @@ export interface CloneEstimateInput {
   readonly config?: Readonly<Record<string, string | number | boolean>>;
 }
 
+/** Returns an upper bound for the size of the data, or undefined if the primary's disk usage is unknown. */
+export function estimateDataBytes(
+  volumeSize: number | string,
+  status?: MySQLClusterStatus,
+): number | undefined {
+  const disk = status?.members?.find(({ name }) => name === status.primary)?.disk;
+  if (disk?.free === undefined || disk.total === undefined) return undefined;
+  const used = parseQuantity(disk.total) - parseQuantity(disk.free);
+  // A local volume reports the usage of the whole underlying file system.
+  return Math.max(MIB, Math.min(used, parseQuantity(volumeSize)));
+}
+
 /**
  * Returns text such as "up to 6Gi each, about 2 min each at 64 MiB/s", or undefined if nothing is cloned or
  * the primary's disk usage is unknown.
@@ -29,11 +41,8 @@ export function formatCloneEstimate({
   donor,
   config,
 }: CloneEstimateInput): string | undefined {
-  const disk = status?.members?.find(({ name }) => name === status.primary)?.disk;
-  if (copies === 0 || disk?.free === undefined || disk.total === undefined) return undefined;
-  const used = parseQuantity(disk.total) - parseQuantity(disk.free);
-  // A local volume reports the usage of the whole underlying file system.
-  const bytes = Math.max(MIB, Math.min(used, parseQuantity(size)));
+  const bytes = copies === 0 ? undefined : estimateDataBytes(size, status);
+  if (bytes === undefined) return undefined;
   const each = copies === 1 ? "" : " each";
   const speed = getCloneBandwidthMibPerS(donor, config);
   const time =

@@ -13,6 +13,7 @@ import {
   readBackupFacts,
   type BackupAdmissionFacts,
 } from "../common/backupFields";
+import { estimateBackupDuration } from "../common/backupDuration";
 import {
   restrictToAllowedNamespaces,
   warnMissingCluster,
@@ -33,6 +34,7 @@ export const BACKUP_ADMISSION_RULES: readonly AdmissionRule<MySQLBackup, BackupA
   warnMissingStore,
   warnRetainedScratchVolumes,
   rejectCustomPath,
+  ({ next, previous, facts }) => (previous ? [] : estimateBackupDuration(next.spec, facts.cluster)),
 ];
 
 /** An unimplemented field is rejected instead of being ignored. */

@@ -7,6 +7,7 @@ import {
   readBackupFacts,
   type BackupAdmissionFacts,
 } from "../common/backupFields";
+import { estimateBackupDuration } from "../common/backupDuration";
 import {
   restrictToAllowedNamespaces,
   warnMissingCluster,
@@ -23,6 +24,7 @@ export const SCHEDULE_ADMISSION_RULES: readonly AdmissionRule<MySQLBackupSchedul
   warnMissingCluster,
   warnMissingStore,
   warnRetainedScratchVolumes,
+  ({ next, facts }) => estimateBackupDuration(next.spec.template ?? {}, facts.cluster),
   warnBaseNeverRenewed,
 ];
 
