@@ -1,8 +1,25 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
-import { estimateMaxDirectoryBytes, measureDirectoryBytes } from "./hostStats";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { estimateMaxDirectoryBytes, measureDirectoryBytes, watchHostStats } from "./hostStats";
+
+test("reports the size of the binary and relay logs, and follows a purge", async () => {
+  const MIB = 2 ** 20;
+  const volume = mkdtempSync(join(tmpdir(), "host-stats-"));
+  mkdirSync(join(volume, "mysql"));
+  for (const name of ["binlog.000001", "binlog.000002", "relay.000001", "mysql.ibd"])
+    writeFileSync(join(volume, "mysql", name), Buffer.alloc(MIB, 1));
+  const stats = watchHostStats(volume, 20);
+  onTestFinished(() => {
+    stats.close();
+    rmSync(volume, { recursive: true });
+  });
+  await vi.waitFor(() => expect(stats.disk()?.logBytes).toBe(3 * MIB), 10_000);
+  expect(stats.disk()?.ownBytes).toBeGreaterThanOrEqual(4 * MIB);
+  rmSync(join(volume, "mysql/binlog.000001"));
+  await vi.waitFor(() => expect(stats.disk()?.logBytes).toBe(2 * MIB), 10_000);
+});
 
 test("the directory size estimate grows with the volume's usage and never drops below the last sample", () => {
   const then = { bytes: 200, usedBytes: 5_000 };

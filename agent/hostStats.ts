@@ -3,8 +3,8 @@
  * sampled every few seconds.
  */
 import { readFileSync } from "node:fs";
-import { opendir, readFile, stat, statfs } from "node:fs/promises";
-import { join, relative } from "node:path";
+import { opendir, readdir, readFile, stat, statfs } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { POD_PATHS } from "../api/wire/paths";
 
@@ -25,12 +25,16 @@ const MEASURE_INTERVAL_MS = 300_000;
 const SLOW_MEASURE_INTERVAL_MS = 3_600_000;
 /** The directory is measured again when the estimate exceeds the last measurement by this factor. */
 const MAX_ESTIMATE_RATIO = 1.2;
+const LOG_FILE = /\/(binlog|relay)\.\d+$/;
 
 /** Samples the volume that contains `directory`, and the memory of the parent process. */
 export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
   let disk: MemberStatus["disk"];
   let supervisor: number | undefined;
-  const ownShare = createSizeEstimator(() => measureDirectoryBytes(directory));
+  const datadir = join(directory, relative(POD_PATHS.data, POD_PATHS.datadir));
+  const isLog = (path: string): boolean => LOG_FILE.test(path) && dirname(path) === datadir;
+  // The logs are measured in every sample, so that a purge cannot hide the growth of the data.
+  const estimateWithoutLogs = createSizeEstimator(() => measureDirectoryBytes(directory, isLog));
   const former = join(directory, relative(POD_PATHS.data, POD_PATHS.former));
   const formerBytes = cacheMeasurement(() => measureDirectoryBytes(former));
   const sample = async (): Promise<void> => {
@@ -39,11 +43,14 @@ export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
       freeBytes: volume.bavail * volume.bsize,
       totalBytes: volume.blocks * volume.bsize,
     };
-    const own = free && ownShare(free);
+    const files = (await readdir(datadir).catch(() => [])).map((name) => join(datadir, name));
+    let logBytes = 0;
+    for (const file of files.filter(isLog)) logBytes += await measureFileBytes(file);
+    const own = free && estimateWithoutLogs(free, logBytes);
     const kept = (await stat(former).catch(() => undefined)) ? formerBytes() : undefined;
     disk = free && {
       ...free,
-      ...(own !== undefined && { ownBytes: own }),
+      ...(own !== undefined && { ownBytes: own + logBytes, logBytes }),
       ...(kept !== undefined && { formerBytes: kept }),
     };
     const pages = (await readFile(`/proc/${process.ppid}/statm`, "utf8").catch(() => "")).split(" ")[1];
@@ -74,7 +81,7 @@ interface Volume {
 
 export interface DirectorySizeSample {
   readonly bytes: number;
-  /** The usage of the whole volume at the time of the sample. */
+  /** The usage of the whole volume, except for the logs, at the time of the sample. */
   readonly usedBytes: number;
 }
 
@@ -83,11 +90,13 @@ export const estimateMaxDirectoryBytes = (sample: DirectorySizeSample, usedBytes
   sample.bytes + Math.max(0, usedBytes - sample.usedBytes);
 
 /** The estimator measures more often if the volume is nearly full or is also being filled by others. */
-function createSizeEstimator(measure: () => Promise<number>): (volume: Volume) => number | undefined {
+function createSizeEstimator(
+  measure: () => Promise<number>,
+): (volume: Volume, logBytes: number) => number | undefined {
   let last: DirectorySizeSample | undefined;
   let measuredAt = -Infinity;
-  return ({ totalBytes, freeBytes }) => {
-    const usedBytes = totalBytes - freeBytes;
+  return ({ totalBytes, freeBytes }, logBytes) => {
+    const usedBytes = totalBytes - freeBytes - logBytes;
     const isFilling = freeBytes < (1 - NEARLY_FULL_RATIO) * totalBytes;
     const bytes = last && estimateMaxDirectoryBytes(last, usedBytes);
     const isRough = last === undefined || (bytes ?? 0) > MAX_ESTIMATE_RATIO * last.bytes;
@@ -118,15 +127,21 @@ function cacheMeasurement(measure: () => Promise<number>): () => number | undefi
   };
 }
 
+const measureFileBytes = async (path: string): Promise<number> =>
+  ((await stat(path).catch(() => undefined))?.blocks ?? 0) * BLOCK_BYTES;
+
 /** Sums the disk usage of all files under `directory`, skipping files that vanish or cannot be read. */
-export async function measureDirectoryBytes(directory: string): Promise<number> {
+export async function measureDirectoryBytes(
+  directory: string,
+  isExcluded?: (file: string) => boolean,
+): Promise<number> {
   let bytes = 0;
   const folder = await opendir(directory).catch(() => undefined);
   if (folder === undefined) return bytes;
   for await (const entry of folder) {
     const path = join(directory, entry.name);
-    if (entry.isDirectory()) bytes += await measureDirectoryBytes(path);
-    else if (entry.isFile()) bytes += ((await stat(path).catch(() => undefined))?.blocks ?? 0) * BLOCK_BYTES;
+    if (entry.isDirectory()) bytes += await measureDirectoryBytes(path, isExcluded);
+    else if (entry.isFile() && isExcluded?.(path) !== true) bytes += await measureFileBytes(path);
   }
   return bytes;
 }

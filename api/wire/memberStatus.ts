@@ -279,6 +279,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
       totalBytes: numberSchema,
       ownBytes: maybe(numberSchema),
       formerBytes: maybe(numberSchema),
+      /** The part of `ownBytes` that is binary and relay logs. Agents up to 0.3.0 omit this. */
+      logBytes: maybe(numberSchema),
     }),
   ),
   /** The last unexpected exit of mysqld, with its last errors. Older releases omit this. */
