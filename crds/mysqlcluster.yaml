@@ -2484,7 +2484,7 @@ spec:
                         deadline:
                           type: string
                           maxLength: 20
-                          description: Time limit after which a backup fails, such as 6h. Defaults to 24h.
+                          description: Time limit after which a backup fails, such as 6h. If unset, a backup runs for as long as it makes progress.
                           x-kubernetes-validations:
                             - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                               messageExpression: >-

@@ -1605,7 +1605,7 @@ export interface MySQLClusterSpecBackupJobPod {
 export interface MySQLClusterSpecBackupJob {
   /** Settings of the Jobs' pods. Unset fields are inherited from spec.pod. */
   readonly pod?: MySQLClusterSpecBackupJobPod;
-  /** Time limit after which a backup fails, such as 6h. Defaults to 24h. */
+  /** Time limit after which a backup fails, such as 6h. If unset, a backup runs for as long as it makes progress. */
   readonly deadline?: string;
   /** Number of retries for a failed backup, with exponential backoff. */
   readonly retries?: number;

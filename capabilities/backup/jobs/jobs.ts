@@ -42,7 +42,7 @@ export const BACKUP_POD_PATHS = {
 
 /** Kubernetes deletes a finished Job, and what it owns, if the controller has not done so by then. */
 const FINISHED_JOB_TTL_SECONDS = 3_600;
-/** Limits how long a hung restore can block the restores queued behind it. */
+/** Limits how long a hung restore can block those queued behind it. Progress extends it (deadline.ts). */
 export const RESTORE_JOB_DEADLINE_SECONDS = 86_400;
 /** A deletion that gets no response from the store within this time is retried later. */
 export const CLEANUP_JOB_DEADLINE_SECONDS = 600;

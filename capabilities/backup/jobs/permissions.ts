@@ -33,6 +33,12 @@ export const BACKUP_JOB_PERMISSIONS: readonly RbacPermission[] = [
     why: "takes, restores, deletes and counts backups",
   },
   {
+    apiVersion: "batch/v1",
+    kinds: ["Job"],
+    verbs: ["patch"],
+    why: "extends the deadline of a backup or restore that is making progress",
+  },
+  {
     apiVersion: "storage.k8s.io/v1",
     kinds: ["StorageClass"],
     verbs: ["list"],

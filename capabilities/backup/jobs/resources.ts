@@ -1,0 +1,33 @@
+/** Sizes the Jobs that run beside a cluster's instances. Pure. */
+import type { V1ResourceRequirements } from "@kubernetes/client-node";
+import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
+import { canonicaliseQuantity, parseQuantity, parseQuantityNanos } from "../../../api/kinds/quantity";
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { buildMysqlResources } from "../../core/cluster/pods/resources";
+
+const GIB = 2 ** 30;
+/** The Job's buffer pool takes half of its limit, which is an eighth of an instance's memory. */
+const INSTANCE_MEMORY_SHARE = 1 / 4;
+
+/**
+ * Raises a Job's limits to the cores of an instance and a quarter of its memory. The requests stay the same,
+ * because an in-place restore must fit on the node of an instance, which may have little left to allocate.
+ */
+export function scaleJobLimits(
+  { requests, limits = {} }: V1ResourceRequirements,
+  cluster: DefaultedCluster,
+): V1ResourceRequirements {
+  const instance = buildMysqlResources(cluster);
+  const cpu = instance.limits?.["cpu"] ?? instance.requests?.["cpu"] ?? "0";
+  const memoryGib = Math.floor((INSTANCE_MEMORY_SHARE * getMysqlMemoryBytes(cluster)) / GIB);
+  const hasMoreCpu = (parseQuantityNanos(cpu) ?? 0n) > (parseQuantityNanos(limits["cpu"] ?? "0") ?? 0n);
+  const hasMoreMemory = memoryGib * GIB > parseQuantity(limits["memory"] ?? "0");
+  return {
+    requests,
+    limits: {
+      ...limits,
+      ...(hasMoreCpu && { cpu }),
+      ...(hasMoreMemory && { memory: canonicaliseQuantity(`${memoryGib}Gi`) }),
+    },
+  };
+}
