@@ -211,6 +211,9 @@ bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the ef
 bench-migration-speed: $(DEPS) ## Compare a migration's speed with mysqldump, mydumper and a plain replica (no sandbox) ## GIB=2 ONLY=copy,catch-up,memory
 	@$(TSX) test/bench/migration/main.ts
 
+bench-warm-cache: $(DEPS) ## Count a new primary's disk reads with and without the former primary's page list (no sandbox) ## N=1
+	@$(TSX) test/bench/warmCache/main.ts
+
 bench-logs: $(DEPS) ## Measure the overhead of each MySQL log and of reading 10,000 digests (no sandbox) ## ROUNDS=20 MS=2000
 	@ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/logs.ts
 
