@@ -93,8 +93,8 @@ test-unit: $(DEPS) ## Run the unit tests, which need no cluster
 test-feature: $(DEPS) ## Run all process and end-to-end tests of one feature, for example FEATURE=backup
 	@$(TSX) scripts/test.ts feature "$(FEATURE)"
 
-test-long: $(DEPS) ## Run the long test suites, which CI does not run
-	@$(TSX) scripts/test.ts long
+test-long: $(DEPS) ## Run every test that CI does not, with one result per file in out/long ## RESUME=1 ONLY=word,word MINUTES= SHARD=1/6
+	@PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) scripts/testLong.ts
 
 test-process: $(DEPS) ## Run the short and long tests of real agents and mysqld, without Kubernetes ## MYSQL=8.4 selects another series
 	@$(TSX) scripts/test.ts process

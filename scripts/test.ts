@@ -3,7 +3,8 @@
  * even if one fails. The last line has the totals: `N passed, N failed`.
  */
 import { formatTestTotals, formatTestSummary, type TestStepResult } from "./test/summary";
-import { listFeatureTestStages, listTestStages, type TestStep } from "./test/stages";
+import { listFeatureTestStages, listTestStages } from "./test/stages";
+import type { TestStep } from "./test/steps";
 import { killChildrenOnInterrupt } from "./test/run";
 import { reportScriptFailure } from "./lib/fail";
 

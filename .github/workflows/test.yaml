@@ -19,7 +19,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: ${{ fromJSON(github.event_name == 'schedule' && '["long"]' || '["check unit", "test"]') }}
+        target: >-
+          ${{ fromJSON(github.event_name == 'schedule' &&
+          '["long SHARD=1/6", "long SHARD=2/6", "long SHARD=3/6", "long SHARD=4/6", "long SHARD=5/6", "long SHARD=6/6"]' ||
+          '["check unit", "test"]') }}
     # The sandbox needs Debian 12 and root. containerd cannot keep its overlays on the container's own file system.
     container:
       image: node:24-bookworm@sha256:3a09aa6354567619221ef6c45a5051b671f953f0a1924d1f819ffb236e520e6b
@@ -35,8 +38,10 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
-      - if: matrix.target == 'long'
-        run: apt-get update -q && apt-get install -qy chromium maven
+      - if: github.event_name == 'schedule'
+        run: apt-get update -q && apt-get install -qy chromium maven qemu-user-static
+      - if: github.event_name == 'schedule'
+        uses: mamba-org/setup-micromamba@v2.0.5
       # CI is cleared because it imposes the time limit of `make test` on every target.
       - run: CI='' PORPOISE_CACHE="$RUNNER_TEMP/porpoise" make ${{ matrix.target }}
       - if: failure()

@@ -7,19 +7,6 @@ import { listTestStages, buildSpellCheckCommand } from "./stages";
 import { CHECKOUT_ROOT } from "../lib/directories";
 import { listSeriesTestFiles } from "./series";
 
-const listStepNames = (command: string): readonly string[] =>
-  listTestStages(command)
-    .flat()
-    .map(({ name }) => name);
-
-test("every Vitest project is run by `make test` or `make test-long`", () => {
-  const projects = (config.test?.projects ?? []).flatMap((project) =>
-    typeof project === "object" && "test" in project ? [project.test?.name] : [],
-  );
-  expect(projects).toHaveLength(10);
-  expect([...listStepNames("test"), ...listStepNames("long")]).toEqual(expect.arrayContaining(projects));
-});
-
 test("every file that `make test-series` lists exists", () => {
   const files = [...listSeriesTestFiles("process"), ...listSeriesTestFiles("process-long")];
   expect(files.filter((file) => !existsSync(join(CHECKOUT_ROOT, file)))).toEqual([]);

@@ -1,77 +1,9 @@
 /** Defines the stages and time limits of the test commands in docs/testing.md. */
-import { existsSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import { POD_NODEJS_BINARY } from "../images/node";
-import {
-  countTestResults,
-  listTestFailures,
-  listSkippedTests,
-  type TestStepOutcome,
-  type VitestReport,
-} from "./summary";
-import { summariseFailedTestLogs } from "./failedTestLogs";
 import { findFeatureTestFolders } from "./features";
-import { CHECKOUT_ROOT } from "../lib/directories";
-import { runWithTimeLimit, type CommandWithArgs } from "./run";
+import type { CommandWithArgs } from "./run";
 import { listSeriesTestFiles, type SeriesTestProject } from "./series";
-
-/** A step passes or fails, and has one line in the summary. */
-export interface TestStep {
-  readonly name: string;
-  /** The time limit. It allows for a machine that is four times slower than an idle one with two cores. */
-  readonly minutes: number;
-  readonly run: (minutes: number, print?: (output: string) => void) => Promise<TestStepOutcome>;
-}
-
-const getToolPath = (name: string): string => join(CHECKOUT_ROOT, "node_modules", ".bin", name);
-
-/** Defines a step that passes if the command exits with 0. */
-function defineCommandStep(name: string, minutes: number, ...commandLine: CommandWithArgs): TestStep {
-  return {
-    name,
-    minutes,
-    run: async (limitMinutes, print) => {
-      const code = await runWithTimeLimit(commandLine, limitMinutes, print);
-      return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
-    },
-  };
-}
-
-const defineScriptStep = (name: string, minutes: number, ...commandLine: CommandWithArgs): TestStep =>
-  defineCommandStep(name, minutes, getToolPath("tsx"), ...commandLine);
-
-/**
- * Defines a step that runs a Vitest project, or only the given `files`. A missing or empty JSON report is a
- * failure. Like `npx vitest`, it uses the pods' Node.js, because the host's may be older.
- */
-function defineVitestStep(project: string, minutes: number, files: readonly string[] = []): TestStep {
-  const report = join(CHECKOUT_ROOT, "out", "test", `${project}.json`);
-  const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
-  const commandLine: CommandWithArgs = [
-    POD_NODEJS_BINARY,
-    getToolPath("vitest"),
-    "run",
-    "--project",
-    project,
-    ...reporters,
-    ...files,
-  ];
-  return {
-    name: project,
-    minutes,
-    run: async (limitMinutes, print) => {
-      rmSync(report, { force: true });
-      const code = await runWithTimeLimit(commandLine, limitMinutes, print);
-      const text = existsSync(report) ? readFileSync(report, "utf8") : undefined;
-      const found = text === undefined ? undefined : (JSON.parse(text) as VitestReport);
-      const failures = [
-        ...listTestFailures(found),
-        ...(END_TO_END.has(project) ? summariseFailedTestLogs() : []),
-      ];
-      return { ...countTestResults(found, code), failures, skipped: listSkippedTests(found) };
-    },
-  };
-}
+import { defineCommandStep, defineScriptStep, defineVitestStep, getToolPath, type TestStep } from "./steps";
 
 /** Defines a step that lists and runs those files of a project that also support other MySQL series. */
 function defineSeriesStep(project: SeriesTestProject, minutes: number): TestStep {
@@ -104,8 +36,6 @@ export const buildSpellCheckCommand = (...page: readonly string[]): CommandWithA
   ];
   return [POD_NODEJS_BINARY, getToolPath("cspell"), "lint", ...options, ...page];
 };
-
-const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
 
 /** The steps of each stage. Steps in one stage run concurrently and print their output when they finish. */
 const STAGES = {
@@ -149,12 +79,7 @@ const STAGES = {
   installation: [defineVitestStep("installation", 60)],
   "e2e-long": [defineVitestStep("e2e-long", 90)],
   changes: [defineVitestStep("changes", 60)],
-  drills: [defineVitestStep("drills", 240)],
   "first-steps": [defineVitestStep("first-steps", 90)],
-  "faults-long": [
-    defineCommandStep("random faults", 45, "make", "test-faults", "N=42", "SEED=7", "MEMBERS=3,2+witness,5"),
-  ],
-  "simulation-long": [defineCommandStep("simulation", 60, "make", "test-sim", "FROM=1")],
 } satisfies Record<string, readonly TestStep[]>;
 
 /** The stages of each command, fastest first. CI runs `test`. */
@@ -169,20 +94,10 @@ const COMMANDS: Readonly<Record<string, readonly (keyof typeof STAGES)[]>> = {
   installation: ["sandbox", "helm", "installation"],
   changes: ["sandbox", "helm", "changes"],
   "first-steps": ["first-steps"],
-  long: [
-    "console",
-    "sandbox",
-    "helm",
-    "process-long",
-    "installation",
-    "e2e-long",
-    "changes",
-    "drills",
-    "first-steps",
-    "faults-long",
-    "simulation-long",
-  ],
 };
+
+/** Builds the programs that several of the long tests need. */
+export const LONG_TEST_PREPARATION: readonly TestStep[] = [...STAGES.sandbox, ...STAGES.helm];
 
 /** @throws Error if the command is unknown. */
 export function listTestStages(name: string): readonly (readonly TestStep[])[] {

@@ -1,0 +1,79 @@
+import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import config from "../../vitest.config";
+import { CHECKOUT_ROOT } from "../lib/directories";
+import { explainSkippedTests, listLongTestSteps, selectSteps } from "./longSteps";
+import { runResumableSteps } from "./resume";
+import { listTestStages } from "./stages";
+
+const STEPS = listLongTestSteps();
+const listNames = (steps) => steps.map(({ name }) => name);
+
+test("every test file is run by `make test` or `make test-long`", () => {
+  const ciProjects = listNames(listTestStages("test").flat());
+  const ciPatterns = config.test.projects.flatMap(({ test: { name, include } }) =>
+    ciProjects.includes(name) ? include : [],
+  );
+  const covered = new Set([
+    ...globSync(ciPatterns, { cwd: CHECKOUT_ROOT }),
+    ...listNames(STEPS).map((name) => name.split(" ")[0]),
+  ]);
+  const files = globSync("test/**/*.test.ts", { cwd: CHECKOUT_ROOT });
+  expect(files.length).toBeGreaterThan(200);
+  expect(files.filter((file) => !covered.has(file))).toEqual([]);
+});
+
+test("the shards together run each step exactly once", () => {
+  const sharded = ["1/3", "2/3", "3/3"].flatMap((shard) => listNames(selectSteps(STEPS, "", shard)));
+  expect(sharded.sort()).toEqual([...new Set(listNames(STEPS))].sort());
+});
+
+test.each([
+  ["backup,bakcup", "", 'got "bakcup"'],
+  ["", "4/3", "SHARD must be"],
+  ["", "two", "SHARD must be"],
+])("ONLY=%s SHARD=%s is rejected", (only, shard, message) => {
+  expect(() => selectSteps(STEPS, only, shard)).toThrow(message);
+});
+
+test("a skipped test gets its reason, and fails the run if it has none", () => {
+  expect(explainSkippedTests({ passed: 1, failed: 0, skipped: ["a.ts > ProxySQL", "a.ts > other"] })).toEqual(
+    {
+      passed: 1,
+      failed: 1,
+      failures: ["a.ts > other was skipped for no known reason"],
+      skipped: ["a.ts > ProxySQL (PROXYSQL is not set to a ProxySQL binary)"],
+    },
+  );
+});
+
+test("a resumed run repeats only the steps that failed or did not run, and a new run forgets all results", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "long-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const started = [];
+  const steps = ["test/a.ts", "make b N=1", "c"].map((name) => ({
+    name,
+    minutes: 1,
+    async run(_minutes, print) {
+      started.push(name);
+      print(`output of ${name}`);
+      return { passed: 1, failed: Number(started.length === 2) };
+    },
+  }));
+  const run = (commit, resume, isOutOfTime) =>
+    runResumableSteps(steps, { directory, commit, resume, isOutOfTime, print: () => undefined });
+
+  expect(await run("old", false, () => started.length === 2)).toMatchObject({
+    results: [{ failed: 0 }, { failed: 1 }],
+    notRun: ["c"],
+  });
+  expect(readFileSync(join(directory, "test/a.ts.log"), "utf8")).toBe("output of test/a.ts");
+
+  const { results } = await run("new", true, () => false);
+  expect(started.slice(2)).toEqual(["make b N=1", "c"]);
+  expect(results.map(({ commit, failed }) => `${commit} ${failed}`)).toEqual(["old 0", "new 0", "new 0"]);
+
+  expect(await run("new", false, () => true)).toEqual({ results: [], notRun: listNames(steps) });
+});

@@ -1,0 +1,49 @@
+/** Stores the result and the output of each step of the long tests, so that an interrupted run can continue. */
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { TestStep } from "./steps";
+import { formatTestTotals, type TestStepResult } from "./summary";
+
+export interface RecordedStepResult extends TestStepResult {
+  /** The commit that was tested. A resumed run can combine the results of several. */
+  readonly commit: string;
+}
+
+export interface ResumableRunOptions {
+  readonly directory: string;
+  readonly commit: string;
+  /** Keeps the steps that have passed instead of running them again. */
+  readonly resume: boolean;
+  /** No further step starts once this returns true. */
+  readonly isOutOfTime: () => boolean;
+  readonly print: (line: string) => void;
+}
+
+/** Runs the steps in order. Returns the results, including earlier ones, and the steps that have none. */
+export async function runResumableSteps(
+  steps: readonly TestStep[],
+  { directory, commit, resume, isOutOfTime, print }: ResumableRunOptions,
+): Promise<{ readonly results: readonly RecordedStepResult[]; readonly notRun: readonly string[] }> {
+  const getPath = ({ name }: TestStep, extension: string): string =>
+    join(directory, `${name.replace(/[^\w./]+/g, "-")}.${extension}`);
+  const readResult = (step: TestStep): RecordedStepResult | undefined =>
+    existsSync(getPath(step, "json"))
+      ? (JSON.parse(readFileSync(getPath(step, "json"), "utf8")) as RecordedStepResult)
+      : undefined;
+  if (!resume) for (const step of steps) rmSync(getPath(step, "json"), { force: true });
+  for (const [index, step] of steps.entries()) {
+    if (readResult(step)?.failed === 0 || isOutOfTime()) continue;
+    print(`[${index + 1}/${steps.length}] ${step.name}`);
+    mkdirSync(dirname(getPath(step, "json")), { recursive: true });
+    const from = Date.now();
+    const outcome = await step.run(step.minutes, (output) => writeFileSync(getPath(step, "log"), output));
+    const result = { ...outcome, name: step.name, minutes: (Date.now() - from) / 60_000, commit };
+    writeFileSync(getPath(step, "partial"), JSON.stringify(result, undefined, 2));
+    renameSync(getPath(step, "partial"), getPath(step, "json"));
+    print(`  ${formatTestTotals([result])}${result.failed > 0 ? `; see ${getPath(step, "log")}` : ""}`);
+  }
+  return {
+    results: steps.flatMap((step) => readResult(step) ?? []),
+    notRun: steps.filter((step) => !readResult(step)).map(({ name }) => name),
+  };
+}

@@ -1,0 +1,81 @@
+/** Defines the kinds of step that a test command consists of. */
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { POD_NODEJS_BINARY } from "../images/node";
+import {
+  countTestResults,
+  listTestFailures,
+  listSkippedTests,
+  type TestStepOutcome,
+  type VitestReport,
+} from "./summary";
+import { summariseFailedTestLogs } from "./failedTestLogs";
+import { CHECKOUT_ROOT } from "../lib/directories";
+import { runWithTimeLimit, type CommandWithArgs } from "./run";
+
+/** A step passes or fails, and has one line in the summary. */
+export interface TestStep {
+  readonly name: string;
+  /** The time limit. It allows for a machine that is four times slower than an idle one with two cores. */
+  readonly minutes: number;
+  readonly run: (minutes: number, print?: (output: string) => void) => Promise<TestStepOutcome>;
+}
+
+const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
+
+export const getToolPath = (name: string): string => join(CHECKOUT_ROOT, "node_modules", ".bin", name);
+
+/** Defines a step that passes if the command exits with 0. */
+export function defineCommandStep(name: string, minutes: number, ...commandLine: CommandWithArgs): TestStep {
+  return {
+    name,
+    minutes,
+    run: async (limitMinutes, print) => {
+      const code = await runWithTimeLimit(commandLine, limitMinutes, print);
+      return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
+    },
+  };
+}
+
+export const defineScriptStep = (name: string, minutes: number, ...commandLine: CommandWithArgs): TestStep =>
+  defineCommandStep(name, minutes, getToolPath("tsx"), ...commandLine);
+
+/**
+ * Defines a step that runs a Vitest project, or only the given `files`. A missing or empty JSON report is a
+ * failure. Like `npx vitest`, it uses the pods' Node.js, because the host's may be older.
+ */
+export function defineVitestStep(
+  project: string,
+  minutes: number,
+  files: readonly string[] = [],
+  series?: string,
+): TestStep {
+  const report = join(CHECKOUT_ROOT, "out", "test", `${project}.json`);
+  const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
+  const commandLine: CommandWithArgs = [
+    "env",
+    ...(series ? [`MYSQL=${series}`] : []),
+    POD_NODEJS_BINARY,
+    getToolPath("vitest"),
+    "run",
+    "--project",
+    project,
+    ...reporters,
+    ...files,
+  ];
+  return {
+    name: project,
+    minutes,
+    run: async (limitMinutes, print) => {
+      rmSync(report, { force: true });
+      const code = await runWithTimeLimit(commandLine, limitMinutes, print);
+      const text = existsSync(report) ? readFileSync(report, "utf8") : undefined;
+      const found = text === undefined ? undefined : (JSON.parse(text) as VitestReport);
+      const failures = [
+        ...listTestFailures(found),
+        ...(END_TO_END.has(project) ? summariseFailedTestLogs() : []),
+      ];
+      return { ...countTestResults(found, code), failures, skipped: listSkippedTests(found) };
+    },
+  };
+}
