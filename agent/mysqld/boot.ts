@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { fsyncPath } from "../../lib/fsyncPath";
 import { selectDataDirectoryOptions, buildMysqldInitialiseArgs } from "./config";
+import { deleteReplicationLogs, syncLogs } from "./logFiles";
 import type { AccountSecrets } from "./options";
 import { listChangedMysqlOptions, readLastGoodConfig } from "./lastGoodOptions";
 import { KeyringUnavailableError } from "../../lib/keyring/sealed";
@@ -93,6 +94,7 @@ async function bootWithConfig(server: MysqldServer, userConfig: string): Promise
     await initialiseDataDirectory(server);
   }
   await server.writeConfig(userConfig);
+  await prepareLogsAfterCrash(server);
   // Save this before mysqld can write: from here on, a power loss counts as one of a running server.
   await options.host.saveHost({ ...options.host.host, bootId: options.bootId, running: true });
   await markStartupPending(server);
@@ -101,6 +103,19 @@ async function bootWithConfig(server: MysqldServer, userConfig: string): Promise
     await abortMysqldStartup(server, "logging in to mysqld", error);
   });
   await completeMysqldStartup(server, userConfig);
+}
+
+/** This is part of every start, because a single start with damaged logs would falsify `gtid_executed`. */
+async function prepareLogsAfterCrash(server: MysqldServer): Promise<void> {
+  const { host, paths } = server.options;
+  if (host.durable.recoverable === true) {
+    await resetServerUuid(paths.datadir); // The logs may hold the only record of GTIDs that this server used.
+    await deleteReplicationLogs(paths.datadir);
+  } else if (host.host.running && host.host.relaxed) {
+    // mysqld does not flush the files that it had open when it crashed. If it became primary and then lost
+    // power, replicas would catch up from a log with a hole.
+    await syncLogs(paths.datadir);
+  }
 }
 
 /**

@@ -32,7 +32,7 @@ export interface AccountSecrets {
 /** The host part of `state.json` (agent/store). */
 export interface HostStateStore {
   readonly host: HostBootRecord;
-  readonly durable: { readonly clusterId: string };
+  readonly durable: { readonly clusterId: string; readonly recoverable?: true };
   /** Whether an empty data directory means that data was lost. */
   readonly mustHaveData: boolean;
   /** The data directory comes from a backup, and the member has not joined a cluster yet. */

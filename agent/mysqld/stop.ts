@@ -1,18 +1,17 @@
 /**
- * Stops mysqld when its pod terminates, in a way that does not require a clone afterwards.
+ * Stops mysqld when its pod terminates, in a way that keeps everything that it has acknowledged.
  *
- * A replica flushes lazily (actions/follow.ts), so its data counts as lost after a reboot or a move to
+ * A replica flushes lazily (actions/follow.ts), so its logs count as lost after a reboot or a move to
  * another node. But the kernel keeps what a dead process wrote, and a sync makes it durable. The logs are
  * synced before mysqld is asked to stop, so that a later kill costs only a crash recovery, and again after it
  * has exited in any way.
  */
-import { open, readdir } from "node:fs/promises";
-import { join } from "node:path";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { sleep } from "../sleep";
 import type { MysqldServer } from "./server";
 import { FULL_DURABILITY_SQL } from "./sql";
 import { isMysqldFenced } from "./gate";
+import { syncLogs } from "./logFiles";
 import { isMysqldDownError } from "./session";
 import { withTimeout } from "../timeout";
 
@@ -170,21 +169,4 @@ async function syncAfterExit(server: MysqldServer): Promise<void> {
   await server.waitUntilExited();
   await syncLogs(paths.datadir);
   await host.saveHost({ ...host.host, running: false });
-}
-
-/** InnoDB can recover its other files from the redo log after a power loss. */
-async function syncLogs(datadir: string): Promise<void> {
-  const redo = join(datadir, "#innodb_redo");
-  const logs = (await readdir(datadir)).filter((name) => /^(binlog|relay)\./.test(name));
-  const files = [...(await readdir(redo)).map((name) => join(redo, name)), redo];
-  for (const path of [...logs.map((name) => join(datadir, name)), ...files, datadir]) await sync(path);
-}
-
-/** mysqld may have removed a file meanwhile; nothing is lost by that. */
-async function sync(path: string): Promise<void> {
-  const file = await open(path, "r").catch((error: unknown) => {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
-    throw error;
-  });
-  await file?.sync().finally(() => file.close());
 }

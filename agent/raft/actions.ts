@@ -74,6 +74,15 @@ export type MysqldActionEvent =
       readonly reason: string;
       readonly busy?: boolean;
     }
+  /** mysqld runs on a prefix of the leader's history, without a receiver (`mysqldReady` also arrives). */
+  | {
+      readonly type: "dataRecovered";
+      readonly term: RaftTerm;
+      /** What the leader had executed when the recovery began. */
+      readonly leaderGtids: GtidText;
+    }
+  /** The data cannot be shown to be sound. `reason` is a message for users. */
+  | { readonly type: "dataUnrecoverable"; readonly term: RaftTerm; readonly reason: string }
   /** The marker is committed. */
   | { readonly type: "marked"; readonly term: RaftTerm; readonly marker: GtidText; readonly to: MemberId }
   /** Commits now wait for k acknowledgements. If k is 0, semi-sync is disabled. */
@@ -112,8 +121,8 @@ export type RaftEvent =
   | { readonly type: "timer" }
   | { readonly type: "message"; readonly message: RaftMessage }
   /**
-   * mysqld exited. This is not sent during `startMysqld`, `rewind` or `clone`, where an exit is part of the
-   * action.
+   * mysqld exited. This is not sent during `startMysqld`, `rewind`, `recoverData` or `clone`, where an exit
+   * is part of the action.
    */
   | { readonly type: "mysqldExited" }
   | {
@@ -239,6 +248,8 @@ export type MysqldAction =
    * verifies it.
    */
   | { readonly verb: "rewind"; readonly electedSet: GtidText }
+  /** After a power loss: starts mysqld without its logs, and compares the data with the leader's history. */
+  | (ElectedLeaderInfo & { readonly verb: "recoverData" })
   /**
    * Reports (`discarded`) and saves the transactions that the leader does not have, then replaces the data
    * with the donor's. With `onlyIfKept`, nothing changes unless they were saved completely (`cloneAborted`).
@@ -323,6 +334,8 @@ export type RaftAnnouncement =
     }
   | { readonly what: "Diverged"; readonly gtids: GtidText }
   | { readonly what: "Cloned"; readonly donor: MemberId }
+  | { readonly what: "RecoveredAfterPowerLoss" }
+  | { readonly what: "PowerLossRecoveryFailed"; readonly reason: string }
   /** A clone failed for a reason that has not been reported yet. It will be retried. */
   | { readonly what: "CloneFailed"; readonly reason: string }
   /**

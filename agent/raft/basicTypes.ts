@@ -72,6 +72,11 @@ export interface DurableRaftState {
    */
   readonly cloning: boolean;
   /**
+   * `cloning` is set only because of a power loss, and mysqld has not been started with its old logs since, so
+   * the data may be recovered instead. Older agents drop this flag before they start mysqld.
+   */
+  readonly recoverable?: true;
+  /**
    * Errant GTIDs that no crash explains, or "" if there are none. A member with such GTIDs has diverged and
    * is rebuilt only on request or by policy (I9).
    */

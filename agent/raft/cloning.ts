@@ -35,6 +35,9 @@ const CLONE_BACKOFF_MS = { first: 1_000, max: 15_000, maxWhileBusy: 10_000 } as 
 /** Aborted clones older than this are not counted. */
 const BACKOFF_RESET_MS = 60_000;
 
+/** The flags of a member whose data has been given up. */
+export const NEEDS_CLONE = { abstain: true, cloning: true, recoverable: undefined } as const;
+
 /** Extracts what a follower needs in order to compare its data with the leader's. */
 export const getElectedLeaderInfo = ({
   from,
@@ -61,12 +64,11 @@ export function startClone(state: RaftState, options: { readonly onlyIfKept?: tr
   const donor = heard.donor === state.durable.memberId ? heard.from : heard.donor;
   const role: FollowerRole = { ...state.role, follow: "no", marker: undefined, markerAskedAt: undefined };
   const { abstain, cloning } = state.durable;
-  return chainSteps(persistState(state, { abstain: true, cloning: true }), (current) =>
+  return chainSteps(persistState(state, NEEDS_CLONE), (current) =>
     startExclusiveMysqldAction(
       { ...current, role, beforeClone: { abstain, cloning } },
       "cloning",
-      // A leader that cannot open yet may be waiting for this clone. After a power loss, all replicas are
-      // cloned.
+      // A leader that cannot open yet may be waiting for this clone.
       startMysqldAction(current, {
         verb: "clone",
         ...getElectedLeaderInfo(heard),

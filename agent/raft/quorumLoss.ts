@@ -5,6 +5,7 @@
  * cloned.
  */
 import { getInstanceName } from "../../api/kinds/names";
+import { NEEDS_CLONE } from "./cloning";
 import { computeRemovedVoters } from "./stopAcknowledging";
 import {
   chainSteps,
@@ -40,6 +41,8 @@ export function findQuorumRecoveryBlocker(
   if (state.dataless) return { reason: `${name} is a witness and has no data` };
   if (durable.clusterId === "" || durable.config === undefined)
     return { reason: `${name} has not joined a cluster yet` };
+  if (durable.recoverable === true)
+    return { reason: `${name} lost power, and its data cannot be verified without a primary` };
   if (durable.cloning) return { reason: `${name} has no usable data because its clone is incomplete` };
   if (durable.quarantined !== "")
     return { reason: `${name} has diverged; choose another instance, or rebuild this one` };
@@ -124,7 +127,7 @@ export function joinReplacementCluster(
   input: RaftStepInput,
 ): RaftStepResult {
   const { durable, dataless } = state;
-  const lost = dataless ? {} : { ...NO_UNACKNOWLEDGED_TAIL, cloning: true, abstain: true };
+  const lost = dataless ? {} : { ...NO_UNACKNOWLEDGED_TAIL, ...NEEDS_CLONE };
   return chainSteps(
     stepDownAndFence(
       state,

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { joinReplacementCluster } from "./quorumLoss";
 import {
   SERVER_UUID_A,
   SERVER_UUID_B,
@@ -53,7 +54,7 @@ describe("when an agent starts", () => {
     ).toEqual(["verb startMysqld"]);
   });
 
-  test("a member that may have lost data in a power loss abstains and is cloned", () => {
+  test("a member that may have lost data in a power loss abstains and recovers once it has a leader", () => {
     const [after, actions] = step(
       sampleRaftState({ state: { mysqld: "down" } }),
       started({ unsafeData: true }),
@@ -61,7 +62,33 @@ describe("when an agent starts", () => {
     );
     expect(after.durable).toMatchObject({ abstain: true, cloning: true });
     expect(summariseRaftActions(actions)).toEqual(["persist"]);
-    expect(summariseRaftActions(receiveHeartbeat(after)[1])).toContain("verb clone");
+    expect(summariseRaftActions(receiveHeartbeat(after)[1])).toContain("verb recoverData");
+  });
+});
+
+describe("recovery after a power loss", () => {
+  const restart = (durable = {}) =>
+    step(
+      sampleRaftState({ durable, state: { mysqld: "down" } }),
+      { type: "started", mysqld: "down", writable: false, unsafeData: true },
+      RAFT_STEP_INPUT,
+    )[0];
+  const recovered = { type: "dataRecovered", term: 1, leaderGtids: "" } as const;
+
+  test("waits until the leader has applied its relay log", () => {
+    expect(receiveHeartbeat(restart(), { receivable: false })[0].mysqld).toBe("down");
+  });
+
+  test("does not apply to a diverged member", () => {
+    const diverged = restart({ quarantined: "aaaaaaaa-0000-0000-0000-000000000000:1" });
+    expect(receiveHeartbeat(diverged)[0].mysqld).toBe("cloning");
+  });
+
+  test("ends in a clone if the cluster was replaced in the meantime", () => {
+    const [recovering] = receiveHeartbeat(restart());
+    const [replaced] = joinReplacementCluster(recovering, "another", RAFT_STEP_INPUT);
+    expect(step(recovering, recovered, RAFT_STEP_INPUT)[0].durable.cloning).toBe(false);
+    expect(step(replaced, recovered, RAFT_STEP_INPUT)[0].durable.cloning).toBe(true);
   });
 });
 

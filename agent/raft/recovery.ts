@@ -4,7 +4,8 @@
  * decides what mysqld does next. It is called whenever one of its inputs changes, and does nothing if no step
  * is due.
  */
-import { startClone, getElectedLeaderInfo, resumeClone } from "./cloning";
+import { startClone, getElectedLeaderInfo, NEEDS_CLONE } from "./cloning";
+import { recoverOrClone } from "./powerLoss";
 import {
   containsGtidsFromServer,
   containsGtidText,
@@ -77,7 +78,7 @@ const isWaitingToRetry = ({ deadlines }: RaftState, { now }: RaftStepInput): boo
 
 function reconcileStoppedMysqld(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { heard, heardAt = -Infinity } = state.role.role === "follower" ? state.role : createFollowerRole();
-  if (state.durable.cloning) return heard === undefined ? awaitDonor(state) : resumeClone(state);
+  if (state.durable.cloning) return heard === undefined ? awaitDonor(state) : recoverOrClone(state, heard);
   if (!state.durable.tail)
     return startExclusiveMysqldAction(state, "starting", startMysqldAction(state, { verb: "startMysqld" }));
   // The storage engine has already committed the tail, so there is nothing to truncate.
@@ -110,7 +111,7 @@ function reconcileRunningMysqld(state: RaftState, role: FollowerRole, input: Raf
   const { heard } = role;
   if (heard === undefined) return withoutActions(state);
   const { quarantined, cloning } = state.durable;
-  if (cloning) return resumeClone(state);
+  if (cloning) return recoverOrClone(state, heard);
   if (quarantined !== "")
     return shouldRebuildAutomatically(state, heard, input)
       ? startClone({ ...state, rebuiltAt: input.now }, { onlyIfKept: true })
@@ -344,12 +345,13 @@ export function onRewindFinished(
 /** The action is retried later, when `reconcileFollowerMysqld` finds that it is still needed. */
 export function onFollowerActionFailed(
   state: RaftState,
-  failed: "startMysqld" | "follow" | "rewind" | "clone",
+  failed: "startMysqld" | "follow" | "rewind" | "recoverData" | "clone",
   input: RaftStepInput,
 ): RaftStepResult {
   const phases = {
     startMysqld: "starting",
     rewind: "rewinding",
+    recoverData: "recovering",
     clone: "cloning",
     follow: "running",
   } as const;
@@ -367,15 +369,15 @@ export function onFollowerActionFailed(
 
 /**
  * The transactions that this member acknowledged are gone, although state.json remains. With an empty set it
- * would vote for every candidate, so it abstains and is cloned, as after a power loss (protocol.md, Power
- * loss). A sole data voter would wait forever for a donor, so it waits for its data to be put back instead.
+ * would vote for every candidate, so it abstains and is cloned. A sole data voter would wait forever for a
+ * donor, so it waits for its data to be put back instead.
  */
 export function onDataLost(state: RaftState, input: RaftStepInput): RaftStepResult {
   if (state.mysqld !== "starting" && state.mysqld !== "rewinding") return withoutActions(state); // Superseded.
   const { config, memberId } = state.durable;
   const down: RaftState = { ...state, mysqld: "down", ballot: undefined };
   if (config === undefined || !isEqualAsJson(listDataVoters(config), [memberId]))
-    return persistState(down, { abstain: true, cloning: true });
+    return persistState(down, NEEDS_CLONE);
   const failures = state.failures + 1;
   return withoutActions(
     withDeadlines(

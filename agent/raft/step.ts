@@ -30,6 +30,7 @@ import {
   onMembershipActionFailed,
   reconcileMembership,
 } from "./membership";
+import { getFlagsAfterPowerLoss, onDataRecovered, onDataUnrecoverable } from "./powerLoss";
 import { advancePromotion, onPromotionStepDone, onPromotionFailed } from "./promotion";
 import {
   onDataLost,
@@ -229,6 +230,8 @@ const eventHandlers: EventHandlers = {
   ),
   diverged: ifCurrentTerm((state, { errant }, input) => onDivergenceDetected(state, errant, input)),
   rewound: thenReconcileMysqld(onRewindFinished),
+  dataRecovered: thenReconcileMysqld(onDataRecovered),
+  dataUnrecoverable: thenReconcileMysqld(onDataUnrecoverable),
   discarded: onTransactionsDiscarded,
   cloned: thenReconcileMysqld((state, { complete }) => onCloneFinished(state, complete)),
   cloneAborted: thenReconcileMysqld(onCloneAborted),
@@ -321,7 +324,7 @@ function onStarted(
     acknowledging: running,
   };
   // After a power loss, a relaxed replica's data cannot be trusted (protocol.md, Power loss).
-  const unsafe = event.unsafeData ? { abstain: true, cloning: true } : {};
+  const unsafe = event.unsafeData ? getFlagsAfterPowerLoss(state.durable) : {};
   return chainSteps(persistState(resetElectionTimer(next, input), unsafe), fenceIfWritable, (current) =>
     running && !writable ? adoptRunningMysqld(current) : reconcileFollowerMysqld(current, input),
   );
@@ -400,6 +403,7 @@ function onFailed(state: RaftState, { name, term, reason }: Failure, input: Raft
   switch (name) {
     case "startMysqld":
     case "rewind":
+    case "recoverData":
     case "clone":
       return onFollowerActionFailed({ ...state, startError: reason }, name, input);
     case "fence": // Always retried. Meanwhile the watchdog kills mysqld, unless this is the only voter.
@@ -413,7 +417,10 @@ function onFailed(state: RaftState, { name, term, reason }: Failure, input: Raft
 
 function onTermActionFailed(
   state: RaftState,
-  { name, reason }: Failure<Exclude<MysqldActionName, "startMysqld" | "rewind" | "clone" | "fence">>,
+  {
+    name,
+    reason,
+  }: Failure<Exclude<MysqldActionName, "startMysqld" | "rewind" | "recoverData" | "clone" | "fence">>,
   input: RaftStepInput,
 ): RaftStepResult {
   switch (name) {

@@ -15,8 +15,8 @@
  *     `failed`. `clone` also emits `discarded` before it removes data that no leader has. `stopReceiver` and
  *     `follow` control the same receiver, so the port runs them sequentially, in the order given.
  *  3. When `durable.term` increases, the caller calls the port's `supersede`. Statements from an older term
- *     are killed and result in `failed`, which the core ignores. `startMysqld`, `rewind`, `clone` and `fence`
- *     are independent of the term: they continue, and their results count in any term.
+ *     are killed and result in `failed`, which the core ignores. `startMysqld`, `rewind`, `recoverData`,
+ *     `clone` and `fence` are independent of the term: they continue, and their results count in any term.
  *  4. The caller delivers a `timer` event by `getNextTimerDeadline(state)`. A late event is safe and an early
  *     one is harmless.
  *  5. Messages may be lost, duplicated, delayed and reordered, but are never altered (mutual TLS).
@@ -51,7 +51,7 @@ export type * from "../../api/wire/raft";
 
 // ---------------------------------------------------------------- state
 
-export type MysqldPhase = "down" | "starting" | "running" | "rewinding" | "cloning";
+export type MysqldPhase = "down" | "starting" | "running" | "rewinding" | "recovering" | "cloning";
 
 export interface FollowerRole {
   readonly role: "follower";

@@ -70,7 +70,7 @@ export function updateHeartbeatHistory(
   now: number,
 ): HeartbeatHistory {
   const updated = recordHeartbeatArrival(heartbeats, heartbeat, tuning, now);
-  const isStarting = mysqld === "starting" || mysqld === "rewinding" || mysqld === "cloning";
+  const isStarting = mysqld !== "down" && mysqld !== "running";
   if (!isStarting) return updated;
   const { lateHeartbeats, waitFactor, until } = heartbeats ?? NO_LATE_HEARTBEATS;
   return { ...updated, lateHeartbeats, waitFactor, until };

@@ -33,6 +33,10 @@ const MESSAGE_BUILDERS: MessageBuilders = {
   Diverged: ({ gtids }, instance) =>
     `${instance} has errant transactions that are not on the primary and were not caused by a crash: ${truncateGtids(gtids)}; see docs/recover.md`,
   Cloned: ({ donor }, instance) => `${instance} was cloned from ${getInstanceName(donor)}`,
+  RecoveredAfterPowerLoss: (_announcement, instance) =>
+    `${instance} recovered its data after a power loss and is catching up without a clone`,
+  PowerLossRecoveryFailed: ({ reason }, instance) =>
+    `${instance} needs a clone after a power loss: ${reason.slice(0, MAX_REASON_LENGTH)}`,
   CloneFailed: ({ reason }, instance) =>
     `Cloning data to ${instance} failed and will be retried: ${reason.slice(0, MAX_REASON_LENGTH)}`,
   MemberJoined: ({ member, term }) => `${getInstanceName(member)} joined the cluster in term ${term}`,

@@ -147,6 +147,11 @@ function describeDataLoss({ intent }: RaftState): string {
   return `the data directory is missing or empty, and no other voter has a copy${other}; unavailable until you put the data back`;
 }
 
+const describeUnusableData = ({ durable }: RaftState): string =>
+  durable.recoverable === true
+    ? "lost power; waiting for a primary against which to verify its data"
+    : "the data is unusable; waiting for a primary to clone from";
+
 function describeMysqld(state: RaftState): string | undefined {
   if (state.dataLost) return describeDataLoss(state);
   if (state.startError !== undefined && (state.mysqld === "starting" || state.mysqld === "down"))
@@ -154,12 +159,14 @@ function describeMysqld(state: RaftState): string | undefined {
   switch (state.mysqld) {
     case "cloning":
       return "cloning data from another member";
+    case "recovering":
+      return "recovering its data after a power loss";
     case "rewinding":
       return "discarding transactions that are not on the new primary before starting mysqld";
     case "starting":
       return "starting mysqld";
     case "down":
-      if (state.durable.cloning) return "the data is unusable; waiting for a primary to clone from";
+      if (state.durable.cloning) return describeUnusableData(state);
       if (state.deadlines.recover !== undefined)
         return "was primary when mysqld stopped; mysqld will start once a new primary makes contact or a majority confirms that there is none";
       return isWitness(state) ? undefined : "mysqld is down and about to be started";

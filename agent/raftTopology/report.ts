@@ -69,6 +69,7 @@ function buildWritesBlockedStatus({ blocked }: MysqldSnapshot): MemberStatus["wr
 }
 
 function getMysqldState(state: RaftState): MysqldState {
+  if (state.mysqld === "recovering") return "starting";
   const first = state.durable.config === undefined && state.mysqld === "starting" && state.serverUuid === "";
   return first ? "initialising" : state.mysqld;
 }

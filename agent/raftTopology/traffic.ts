@@ -19,6 +19,8 @@ const ACTION_BY_RESULT: Readonly<
   followed: "follow",
   diverged: "follow",
   rewound: "rewind",
+  dataRecovered: "recoverData",
+  dataUnrecoverable: "recoverData",
   cloned: "clone",
   marked: "mark",
 };

@@ -10,6 +10,7 @@ import type { MysqlSession } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { START_APPLIER_SQL, STOP_APPLIER_SQL } from "../mysqld/sql";
 import { isStartupUnfinished, reapplyStartupSettings } from "../mysqld/startupSteps";
+import { containsGtidText } from "../raft/logComparison";
 import type { RaftEvent, RaftTerm, MysqldAction } from "../raft/types";
 import { mayHaveLostUnflushedData } from "../store/record";
 import { withTimeout } from "../timeout";
@@ -53,6 +54,8 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   private lateWriters: Promise<void> | undefined;
   /** The term for which clients have connected ahead of a switchover. */
   private switchoverTerm: RaftTerm | undefined;
+  /** After a recovery from a power loss, the transactions that must apply without an error. */
+  private replayAfterPowerLoss = "";
   private bufferedEvents: RaftEvent[] | undefined = [];
 
   constructor(options: ManagedMysqldOptions) {
@@ -166,6 +169,11 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   }
 
   private restartApplier(error: string): void {
+    // A statement that is not atomic may have left part of its effects behind.
+    if (!containsGtidText(this.observer.snapshot.executed ?? "", this.replayAfterPowerLoss)) {
+      this.options.log("the replication applier failed after a power loss; cloning the data", { error });
+      return this.emit({ type: "rebuild" });
+    }
     this.options.log("the replication applier stopped with an error; restarting it", { error });
     this.runner.runInReceiverLane("failed to restart the replication applier", async (session) => {
       // If an action has started in the meantime, it decides what should run.
@@ -221,6 +229,8 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
       this.observer.following = event.term;
       this.openForReaders(event.term);
     }
+    if (event.type === "dataRecovered") this.replayAfterPowerLoss = event.leaderGtids;
+    if (event.type === "cloned") this.replayAfterPowerLoss = "";
     if (event.type === "closedAhead") this.expectClients(event.term + 1);
     if (event.type === "opened") this.server.keepSessions("primary");
     if (event.type === "quiesced") this.updateDirtyPageFlushing();

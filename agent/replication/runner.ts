@@ -3,7 +3,7 @@
  * with an exception.
  *
  * When the term advances, an action of an older term ends as `failed` and its statement is killed.
- * `startMysqld`, `rewind`, `clone` and `fence` are not bound to a term (agent/raft/types.ts, 3).
+ * `startMysqld`, `rewind`, `recoverData`, `clone` and `fence` are not bound to a term (agent/raft/types.ts, 3).
  */
 import { getErrorMessage } from "../../lib/errorMessage";
 import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionName } from "../raft/types";
@@ -17,6 +17,7 @@ import { ActionSupersededError, type MysqldActionHandler, type MysqldActionConte
 const TERM_INDEPENDENT_ACTIONS: ReadonlySet<MysqldActionName> = new Set<MysqldActionName>([
   "startMysqld",
   "rewind",
+  "recoverData",
   "clone",
   "fence",
 ]);
@@ -131,7 +132,7 @@ export class MysqldActionRunner {
       );
     } catch (error) {
       // These actions read the keyring before they start mysqld.
-      if (name === "rewind" || name === "clone")
+      if (name === "rewind" || name === "recoverData" || name === "clone")
         this.server.startErrorReason = classifyMysqldStartError(error);
       const lost = error instanceof DataDirectoryLostError && { dataLost: true as const };
       events = { type: "failed", term, verb: name, reason: getErrorMessage(error), ...lost };

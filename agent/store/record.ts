@@ -48,7 +48,7 @@ export function buildRecordAfterDataSwap(
   { durable, host }: AgentStateRecord,
   clusterId: string,
 ): AgentStateRecord {
-  const clean = { ...NO_UNACKNOWLEDGED_TAIL, cloning: false, quarantined: "" };
+  const clean = { ...NO_UNACKNOWLEDGED_TAIL, cloning: false, recoverable: undefined, quarantined: "" };
   return {
     format: 1,
     durable: { ...durable, ...clean, ...buildSoleMemberState(durable, clusterId) },
@@ -135,6 +135,7 @@ function parseDurableState(value: unknown): DurableRaftState {
     receivedTerm: readNonNegativeInteger(fields, "receivedTerm"),
     abstain: readBoolean(fields, "abstain"),
     cloning: readBoolean(fields, "cloning"),
+    ...(fields["recoverable"] === true && { recoverable: true }),
     quarantined: readGtidSet(fields, "quarantined"),
     serverUuids: readStrings(fields, "serverUuids"),
     knownUuids: readStrings(fields, "knownUuids"),

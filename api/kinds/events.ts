@@ -19,6 +19,8 @@ export const EVENT_TYPE_BY_REASON = {
   Recovered: "Warning",
   Rewound: "Warning",
   Cloned: "Normal",
+  RecoveredAfterPowerLoss: "Normal",
+  PowerLossRecoveryFailed: "Warning",
   CloneFailed: "Warning",
   Diverged: "Warning",
   TransactionsDiscarded: "Warning",

@@ -8,6 +8,7 @@ import { waitUntil } from "./command";
 import type { FaultTestMember } from "./member";
 import type { MysqlPodProcess } from "../../sandbox/faults";
 import type { FaultName as AnyFaultName } from "../kit/faults/names";
+import { cutPower, cutPowerTwice } from "./powerCuts";
 import { partitionFromPeers, healPartition, setLinkUp, setLinkDown } from "./network";
 
 /** The target and duration of a fault. */
@@ -50,15 +51,6 @@ const killPods = (members: readonly FaultTestMember[]): UndoFault => {
   return async () => {
     await Promise.all(gone);
     for (const member of members) if (!member.isRunning) member.start();
-  };
-};
-
-/** Unflushed data counts as lost, although the host's page cache still has it. */
-const cutPower = (members: readonly FaultTestMember[]): UndoFault => {
-  const start = killPods(members);
-  return () => {
-    for (const member of members) member.reboot();
-    return start();
   };
 };
 
@@ -254,19 +246,25 @@ export const CLUSTER_FAULTS = {
     return NO_UNDO_NEEDED;
   },
   transfer,
-  "power-lost": ({ victim }) => cutPower([victim]),
-  "power-lost-everywhere": ({ cluster }) => cutPower(cluster.members),
+  "power-lost": ({ victim, random }) => cutPower([victim], random),
+  "power-lost-everywhere": ({ cluster, random }) => cutPower(cluster.members, random),
+  "power-lost-twice": ({ cluster, random }) => cutPowerTwice(cluster.members, random),
   "external-acknowledger": isolateWithExternalAcknowledger,
 } as const satisfies Partial<Record<AnyFaultName, InjectClusterFault>>;
 
 export type ClusterFaultName = keyof typeof CLUSTER_FAULTS;
 
+export const POWER_FAULTS: ReadonlySet<ClusterFaultName> = new Set([
+  "power-lost",
+  "power-lost-everywhere",
+  "power-lost-twice",
+]);
+
 /**
  * These are never drawn at random, so that seeds published before they existed still give the same faults.
  */
 export const EXPLICIT_ONLY_FAULTS: ReadonlySet<ClusterFaultName> = new Set([
-  "power-lost",
-  "power-lost-everywhere",
+  ...POWER_FAULTS,
   "external-acknowledger",
 ]);
 

@@ -148,6 +148,7 @@ async function ddl({ leader, incident }: BackgroundLoadOptions): Promise<Backgro
   const loop = (async () => {
     for (let width = 201; running; width = width > 240 ? 201 : width + 1) {
       await session.query(`ALTER TABLE app.altered MODIFY v VARCHAR(${width}), ALGORITHM=COPY`);
+      await session.query("DROP TABLE IF EXISTS app.passing"); // InnoDB records no GTID for this.
       await session.query(`CREATE TABLE IF NOT EXISTS app.passing (id INT PRIMARY KEY) SELECT ${width} id`);
       await session.query("DROP TABLE app.passing");
     }

@@ -54,7 +54,11 @@ async function main(): Promise<void> {
     node: POD_NODEJS_BINARY,
     bundles: directory,
     dataMegabytes: readPositiveNumberFromEnv("DATA_MB", 1_000),
-    disk: readChoiceFromEnv<DataVolumeBacking>("DISK", "memory", { memory: true, loop: true }),
+    disk: readChoiceFromEnv<DataVolumeBacking>("DISK", "memory", {
+      memory: true,
+      loop: true,
+      "memory-loop": true,
+    }),
     electionTimeoutMs: readPositiveNumberFromEnv("ELECTION_MS", 1_000),
     env: {
       [POD_ENV.durability]: readChoiceFromEnv("DURABILITY", "process", { process: 1, disk: 1 }),

@@ -20,6 +20,7 @@ import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent"
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { MysqlPodProcess } from "../../sandbox/faults";
 import { TEST_MYSQL_ACCOUNTS } from "../kit/process/cluster";
+import { Ext4Volume } from "../kit/process/ext4Volume";
 import { runHostCommand, waitUntil } from "./command";
 import type { VethLink } from "./network";
 import { listChildPids, listDescendantPids, trySendSignal, readProcessArguments } from "./processes";
@@ -27,7 +28,8 @@ import { PreloadShimControl } from "./shim";
 
 export type SqlResultRow = Record<string, unknown>;
 
-export type DataVolumeBacking = "memory" | "loop";
+/** tmpfs, or ext4 in a file on the host's disk or in memory. Only ext4 can lose unflushed writes. */
+export type DataVolumeBacking = "memory" | "loop" | "memory-loop";
 
 export interface FaultTestMemberOptions {
   readonly name: string;
@@ -63,6 +65,8 @@ export class FaultTestMember {
   readonly shim: PreloadShimControl;
   /** The file that overrides the kernel's boot ID. Until it exists, the member sees the host's ID. */
   private readonly bootId: string;
+  private readonly imageDirectory: string;
+  private volume: Ext4Volume | undefined;
   private wrapper: ChildProcess | undefined;
   private frozen: number[] = [];
   private isExitExpected = false;
@@ -74,6 +78,7 @@ export class FaultTestMember {
     this.data = join(options.directory, "data");
     this.run = join(options.directory, "run");
     this.log = join(options.directory, "log");
+    this.imageDirectory = join(options.directory, options.disk === "memory-loop" ? "disk" : "");
     this.bootId = join(options.directory, "boot_id");
     for (const directory of [this.data, this.run]) mkdirSync(directory, { recursive: true });
     this.shim = new PreloadShimControl(options.shimLibrary, join(options.directory, "shim"));
@@ -86,11 +91,12 @@ export class FaultTestMember {
     if (options.disk === "memory")
       await runHostCommand("mount", ["-t", "tmpfs", "-o", `size=${size}`, "none", member.data]);
     else {
-      const image = join(options.directory, "disk.img");
-      await runHostCommand("truncate", ["-s", size, image]);
-      await runHostCommand("mkfs.ext4", ["-q", "-F", image]);
-      await runHostCommand("mount", ["-o", "loop", image, member.data]);
-      await rm(join(member.data, "lost+found"), { recursive: true });
+      if (options.disk === "memory-loop") {
+        mkdirSync(member.imageDirectory);
+        await runHostCommand("mount", ["-t", "tmpfs", "none", member.imageDirectory]);
+      }
+      const image = join(member.imageDirectory, "disk.img");
+      member.volume = await Ext4Volume.create(image, member.data, options.dataMegabytes);
     }
     return member;
   }
@@ -124,8 +130,16 @@ export class FaultTestMember {
     });
   }
 
-  /** Changes the boot ID, so that the member treats unflushed data as lost at its next start. */
-  reboot(): void {
+  /** Discards the volume's unflushed writes and kills the pod. */
+  async losePower(): Promise<void> {
+    if (this.volume === undefined) throw new Error("a tmpfs volume cannot lose unflushed writes");
+    await this.volume.cutPower();
+    await this.kill();
+  }
+
+  /** Mounts what survived the power loss, and changes the boot ID. */
+  async reboot(): Promise<void> {
+    await this.volume?.remount();
     writeFileSync(this.bootId, `${randomUUID()}\n`);
   }
 
@@ -195,16 +209,21 @@ export class FaultTestMember {
 
   /** Runs a statement over the socket with the agent's account, which works in any server state. */
   async sql(statement: string, timeoutMs = 60_000): Promise<SqlResultRow[]> {
-    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-    const socketPath = join(this.run, "mysqld.sock");
-    const connection = await createConnection({ socketPath, user, password, connectTimeout: 10_000 });
-    connection.on("error", () => undefined);
+    const connection = await this.connectAsAgent();
     try {
       const [rows] = await connection.query({ sql: statement, timeout: timeoutMs });
       return Array.isArray(rows) ? (rows as SqlResultRow[]) : [];
     } finally {
       connection.destroy();
     }
+  }
+
+  async connectAsAgent(): Promise<Connection> {
+    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+    const socketPath = join(this.run, "mysqld.sock");
+    const connection = await createConnection({ socketPath, user, password, connectTimeout: 10_000 });
+    connection.on("error", () => undefined);
+    return connection;
   }
 
   /** Connects as the application over TCP, with TLS by default. */
@@ -221,7 +240,7 @@ export class FaultTestMember {
    * Leaves only `leaveBytes` free, by shrinking a tmpfs volume or filling a disk. Larger writes get ENOSPC.
    */
   async fillVolume(leaveBytes: number): Promise<void> {
-    if (this.options.disk === "loop") return this.allocate(leaveBytes);
+    if (this.volume !== undefined) return this.allocate(leaveBytes);
     for (let tries = 1; ; tries++) {
       const { blocks, bfree, bsize } = statfsSync(this.data);
       const used = (Number(blocks) - Number(bfree)) * Number(bsize);
@@ -234,7 +253,7 @@ export class FaultTestMember {
   }
 
   async restoreFreeSpace(): Promise<void> {
-    if (this.options.disk === "loop") await rm(join(this.data, FILLER), { force: true });
+    if (this.volume !== undefined) await rm(join(this.data, FILLER), { force: true });
     else await this.resize(`${this.options.dataMegabytes}M`);
   }
 
@@ -266,6 +285,7 @@ export class FaultTestMember {
     this.thaw();
     await this.kill();
     await runHostCommand("umount", ["-l", this.data]);
+    if (this.options.disk === "memory-loop") await runHostCommand("umount", ["-l", this.imageDirectory]);
     this.shim.close();
   }
 }

@@ -7,6 +7,7 @@ import { FaultTestCluster, type FaultHarnessSettings } from "./cluster";
 import { waitUntil } from "./command";
 import { UnfinishedIncidentError, runFaultIncident, type FaultIncidentResult } from "./incident";
 import { saveIncidentDiagnostics } from "./diagnostics";
+import { POWER_FAULTS } from "./faults";
 import { LOAD_SCHEMA_SQL } from "./loads";
 import { buildFaultLedgerEntry, appendToFaultLedger, buildUnfinishedLedgerEntry } from "./ledger";
 import { reportFaultRun, formatFaultRunHeader, formatIncidentLine, serialiseIncident } from "./report";
@@ -40,7 +41,9 @@ export async function runFaultCampaign(
   const records = join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`);
   writeFileSync(records, "");
   for (const [number, run] of runs.entries()) {
-    const cluster = await FaultTestCluster.create(shared, number, run.shape);
+    const cutsPower = run.incidents.some(({ first }) => POWER_FAULTS.has(first.fault));
+    const disk = cutsPower && shared.disk === "memory" ? "memory-loop" : shared.disk;
+    const cluster = await FaultTestCluster.create({ ...shared, disk }, number, run.shape);
     try {
       await cluster.start().catch(async (cause: unknown) => {
         await saveIncidentDiagnostics(cluster, {
@@ -58,6 +61,7 @@ export async function runFaultCampaign(
         records,
         words,
       });
+      if (cutsPower) console.log(summariseRejoins(cluster.events()));
       incidents.push(...done.incidents);
       if (!done.good) {
         reportFaultRun({ name, seed, incidents, total });
@@ -69,6 +73,13 @@ export async function runFaultCampaign(
   }
   reportFaultRun({ name, seed, incidents, total });
   return true;
+}
+
+/** Counts how the members rejoined after power cuts, and lists why any of them needed a clone. */
+function summariseRejoins(events: readonly string[]): string {
+  const select = (reason: string): string[] => events.filter((line) => line.includes(`"${reason}"`));
+  const counts = `recoveries after a power loss: ${select("RecoveredAfterPowerLoss").length}; clones: ${select("Cloned").length}`;
+  return [counts, ...select("PowerLossRecoveryFailed")].join("\n");
 }
 
 interface ClusterRunOptions {

@@ -8,6 +8,7 @@ import type { RaftTerm, MysqldAction, MysqldActionEvent, MysqldActionName } from
 import { containsGtidText, findLastBarrierTerm, subtractGtidText } from "../../agent/raft/logComparison";
 import { createSimulatedTransaction, type SimulatedTransaction } from "./gtids";
 import type { SimulatedMysqld } from "./mysqld";
+import { simulateRecoverDataAction } from "./powerLoss";
 import type { SeededRandom } from "./random";
 import { disableSemiSyncOrKill, simulateFollowAction } from "./follow";
 import {
@@ -22,6 +23,7 @@ import {
 export const TERM_INDEPENDENT_ACTIONS: ReadonlySet<MysqldActionName> = new Set([
   "startMysqld",
   "rewind",
+  "recoverData",
   "clone",
   "fence",
 ]);
@@ -57,6 +59,8 @@ export function simulateMysqldAction(
       return simulateFollowAction(host, term, verb);
     case "rewind":
       return rewind(host, term, verb.electedSet);
+    case "recoverData":
+      return simulateRecoverDataAction(host, term, verb);
     case "clone":
       return clone(host, term, verb);
     case "mark":
@@ -273,14 +277,14 @@ function* clone(
   verb: Extract<MysqldAction, { verb: "clone" }>,
 ): SimulatedActionSteps {
   const { mysqld, random, env, kill, getInstanceName: instanceOf, bugs } = host;
-  const { donor } = verb;
+  yield random.between(20, 300);
+  const donor = selectDonor(host, verb);
   const { binlog, relay } = mysqld.volume; // Crash recovery commits all of this before the clone checks it.
   const gtids = findErrantGtids(formatGtids([...binlog, ...relay]), { ...verb, term });
   const discardEvents: MysqldActionEvent[] =
     gtids === "" ? [] : [{ type: "discarded", term, gtids, kept: "" }];
   const source = env.findMysqld(instanceOf(donor));
   const { network } = env;
-  yield random.between(20, 300);
   const reachable = (): boolean =>
     network.canReach(mysqld.name, instanceOf(donor)) && network.canReach(instanceOf(donor), mysqld.name);
   if (source === undefined || !source.up || source === mysqld || !reachable())
@@ -308,6 +312,15 @@ function* clone(
     ...discardEvents,
     ...inAnyOrder(random, [buildReadyEvent(mysqld), { type: "cloned", term, complete }]),
   ];
+}
+
+/** A replica that is closed to clients may be running on data that has not been verified since a power loss. */
+function selectDonor(
+  { env, getInstanceName, bugs }: SimulatedActionHost,
+  { donor, leader }: Extract<MysqldAction, { verb: "clone" }>,
+): string {
+  const source = env.findMysqld(getInstanceName(donor));
+  return source?.up === true && source.offline && !bugs.has("clonesUnverifiedDonor") ? leader : donor;
 }
 
 /** Without a donor, starts mysqld on the existing data. */

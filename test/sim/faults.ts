@@ -4,6 +4,7 @@
  */
 import { tryReserveDataLoss } from "./dataLoss";
 import { injectMembershipFault, type MembershipFault } from "./membershipFaults";
+import type { SimulatedMember } from "./member";
 import { SeededRandom } from "./random";
 import type { ClusterSimulation } from "./simulation";
 
@@ -94,6 +95,17 @@ const WEIGHTS: readonly (readonly [SimulatedFaultKind, number])[] = [
   ["loseMajority", 4],
 ];
 const TOTAL_WEIGHT = WEIGHTS.reduce((sum, [, weight]) => sum + weight, 0);
+
+/** The power sometimes fails again while the member is recovering. */
+function cutPower(sim: ClusterSimulation, member: SimulatedMember, ms: number): void {
+  const { random, clock } = sim;
+  member.killPod(ms);
+  member.losePower(1 + random.int(12), { onlyInBinlog: random.int(4), losesEarlierRows: random.odds(0.15) });
+  if (random.odds(0.4))
+    clock.after(ms + random.between(0, 900), () => {
+      if (member.durable.recoverable === true) cutPower(sim, member, random.between(10, 300));
+    });
+}
 
 /** Returns faults within `spanMs`, sorted by time. They often come in bursts. */
 export function generateSimulatedFaults(
@@ -205,9 +217,7 @@ export function injectSimulatedFault(
         ? leader.loseSemiSync()
         : undefined;
     case "losePower":
-      if (!tryReserveDataLoss(sim, member)) return;
-      member.killPod(ms);
-      return member.losePower(1 + sim.random.int(12));
+      return tryReserveDataLoss(sim, member) ? cutPower(sim, member, ms) : undefined;
     case "suspend": // The whole machine stops for a while.
       member.stalledUntil = member.mysqld.stoppedUntil = clock.now + ms;
       return;

@@ -16,6 +16,10 @@ export interface SimulatedTransaction {
   kind: "client" | "barrier" | "nudge" | "marker" | "foreign";
 }
 
+/** Some client transactions stand for statements that change nothing, whose GTIDs InnoDB does not record. */
+export const isNoOpStatement = ({ kind, n }: SimulatedTransaction): boolean =>
+  kind === "client" && n % 4 === 0;
+
 export function createSimulatedTransaction(
   source: string,
   n: number,

@@ -401,7 +401,15 @@ export class InvariantChecker {
         );
       if (received.size !== reference.size)
         this.fail("I10", `after settling, ${member} has ${received.size} of ${reference.size} transactions`);
+      this.checkExecutionOrder(member, leader);
     }
+  }
+
+  /** I10: the same transactions in another order can give different data. */
+  private checkExecutionOrder(member: string, leader: string): void {
+    const history = this.truth.mysqld(leader).volume.binlog;
+    const misplaced = this.truth.mysqld(member).volume.binlog.find((tx, at) => tx !== history[at]);
+    if (misplaced !== undefined) this.fail("I10", `${member} executed ${misplaced.gtid} out of order`);
   }
 }
 

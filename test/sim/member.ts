@@ -14,7 +14,7 @@ import type {
 import { SimulatedAgent, type SimulatedAgentHost, type RaftCore } from "./agent";
 import type { SimulatedTransaction } from "./gtids";
 import type { InvariantChecker } from "./invariants";
-import { SimulatedMysqld, SimulatedVolume } from "./mysqld";
+import { SimulatedMysqld, SimulatedVolume, type PowerLossDamage } from "./mysqld";
 import type { MysqldActionFault } from "./port";
 import type { SimulatedReplicationHost } from "./replication";
 import { SimulatedDataLossError, type InjectedBugName } from "./actionHost";
@@ -90,6 +90,10 @@ export class SimulatedMember {
     this.durable = createDurableRaftState(`${name}.n1`);
     this.mysqld = new SimulatedMysqld(name, new SimulatedVolume(random.uuid()), {
       isDiskFull: () => this.fullUntil > sim.clock.now,
+      prepareRecovery: () =>
+        this.durable.recoverable === true && !sim.bugs.has("keepsLogsAfterPowerLoss")
+          ? random.uuid()
+          : undefined,
       onAcknowledged: (tx, ackers) => {
         if (!this.hasLostSemiSync) sim.judge.checkAcknowledgedCommit(name, tx, ackers);
       },
@@ -262,8 +266,8 @@ export class SimulatedMember {
     this.mysqld.reloadFromVolume();
   }
 
-  losePower(lost: number): void {
-    this.mysqld.losePower(lost);
+  losePower(lost: number, damage?: PowerLossDamage): void {
+    this.mysqld.losePower(lost, damage);
   }
 
   // ------------------------------------------------------------ supervisor

@@ -7,6 +7,7 @@
 import type { RaftEvent, PreVoteRequest, RaftState, VoteRequest } from "../../agent/raft";
 import { countGtids, parseGtidSet, unionGtidSets, formatGtidSet } from "../../api/mysql/gtid";
 import type { ClusterSimulationOptions } from "./simulation";
+import { POWER_LOSS_MUTANTS } from "./mutants.powerLoss";
 import { SWITCHOVER_MUTANTS } from "./mutants.switchover";
 import * as membership from "./mutants.membership";
 import * as membershipScenarios from "./scenarios.membership";
@@ -104,6 +105,7 @@ export const RAFT_MUTANTS: readonly RaftMutant[] = [
     scenarios.commitDuringVoteScenario,
   ),
   ...SWITCHOVER_MUTANTS,
+  ...POWER_LOSS_MUTANTS,
   buildMutant("skipsBarrier", "I5"),
   buildMutant("skipsFence", "I7: the old primary keeps serving"),
   buildMutant("armsWithoutSemisync", "I5"),

@@ -5,7 +5,12 @@
  * - Crash recovery commits everything in the binary log.
  * - Dump threads skip what a replica already has, so a lost acknowledgement is never repeated.
  */
-import { createSimulatedTransaction, TransactionSet, type SimulatedTransaction } from "./gtids";
+import {
+  createSimulatedTransaction,
+  isNoOpStatement,
+  TransactionSet,
+  type SimulatedTransaction,
+} from "./gtids";
 
 /** The part of the receiver thread (replication.ts) that the rest of the model uses. */
 export interface ReplicaReceiverThread {
@@ -39,11 +44,23 @@ export class SimulatedVolume {
   relaxed = false;
   /** Power was lost while flushing was relaxed. Every agent start sees this until mysqld has started. */
   unsafe = false;
+  /** After a power loss: the transactions in `binlog` whose rows the storage engine has lost. */
+  readonly withoutRows = new Set<SimulatedTransaction>();
   /** The data directory was emptied, and no mysqld has been started since. */
   emptied = false;
 
   constructor(public uuid: string) {}
 }
+
+export interface PowerLossDamage {
+  /** The number of transactions at the end of the binary log that the storage engine loses. */
+  readonly onlyInBinlog?: number;
+  /** The storage engine loses a transaction but keeps later ones, as it can if commits are not ordered. */
+  readonly losesEarlierRows?: boolean;
+}
+
+/** The GTID of a no-op statement reaches `mysql.gtid_executed` within this many transactions. */
+const GTID_TABLE_LAG = 10;
 
 export type ClientCommitOutcome = "ok" | "unknown";
 export interface PendingClientCommit {
@@ -53,6 +70,8 @@ export interface PendingClientCommit {
 
 export interface SimulatedMysqldHooks {
   isDiskFull(): boolean;
+  /** Returns a new server UUID if the agent deletes the logs before this start. */
+  prepareRecovery(): string | undefined;
   /** Called when the engine has committed a client's transaction and returns OK. */
   onAcknowledged(tx: SimulatedTransaction, ackers: readonly string[]): void;
   /** Called after each append to the binary log. */
@@ -106,6 +125,7 @@ export class SimulatedMysqld {
   boot(): void {
     const { volume } = this;
     if (volume.broken) this.volume = new SimulatedVolume(volume.uuid);
+    this.recoverLogs();
     this.volume.committed = this.volume.binlog.length;
     this.volume.unsafe = this.volume.emptied = false;
     this.reloadFromVolume();
@@ -117,6 +137,23 @@ export class SimulatedMysqld {
     this.stoppedUntil = 0;
     this.receiver = undefined;
     this.acked.clear();
+  }
+
+  /** With its logs, mysqld counts GTIDs whose rows are lost. Without them, it forgets recent no-op statements. */
+  private recoverLogs(): void {
+    const { volume } = this;
+    const { binlog, withoutRows } = volume;
+    const uuid = this.watcher.prepareRecovery();
+    if (uuid !== undefined) {
+      const recent = binlog.length - GTID_TABLE_LAG;
+      volume.binlog = binlog.filter(
+        (tx, at) => !withoutRows.has(tx) && !(at >= recent && isNoOpStatement(tx)),
+      );
+      volume.relay = [];
+      volume.uuid = uuid;
+    } else if (withoutRows.size > 0)
+      volume.binlog = binlog.map((tx) => (withoutRows.has(tx) ? { ...tx } : tx));
+    withoutRows.clear();
   }
 
   /** Recomputes the GTID set and the next transaction number from the volume. */
@@ -257,7 +294,7 @@ export class SimulatedMysqld {
   }
 
   /** Discards the last `lost` transactions if flushing is relaxed. */
-  losePower(lost: number): void {
+  losePower(lost: number, { onlyInBinlog = 0, losesEarlierRows = false }: PowerLossDamage = {}): void {
     const { volume } = this;
     if (!volume.relaxed) return;
     volume.unsafe = true;
@@ -265,6 +302,9 @@ export class SimulatedMysqld {
     volume.relay.splice(Math.max(0, volume.relay.length - lost));
     if (rest > 0) volume.binlog.splice(Math.max(0, volume.binlog.length - rest));
     volume.committed = Math.min(volume.committed, volume.binlog.length);
+    const end = Math.max(0, volume.binlog.length - onlyInBinlog);
+    const earlier = losesEarlierRows ? volume.binlog.slice(0, end).slice(-5, -3) : [];
+    for (const tx of [...earlier, ...volume.binlog.slice(end)]) volume.withoutRows.add(tx);
   }
 
   /** Copies the donor's engine-committed data, under a new server UUID. */

@@ -96,12 +96,14 @@ export class SimulatedMysqldPort {
 
   /** While one of these actions runs, it handles mysqld's exit. */
   get ownsMysqld(): boolean {
-    return this.running.has("startMysqld") || this.running.has("rewind") || this.running.has("clone");
+    return (["startMysqld", "rewind", "recoverData", "clone"] as const).some((name) =>
+      this.running.has(name),
+    );
   }
 
   /** Fails the actions that were starting mysqld. */
   mysqldDied(): void {
-    for (const name of ["startMysqld", "rewind"] as const) {
+    for (const name of ["startMysqld", "rewind", "recoverData"] as const) {
       const job = this.running.get(name);
       if (job !== undefined) this.fail(job, "mysqld died");
     }

@@ -175,7 +175,7 @@ describe("elections", () => {
 });
 
 describe("power loss", () => {
-  test("after all members lose power, the replicas re-elect the last leader and clone it", () => {
+  test("after all members lose power, the replicas re-elect the last leader and keep their data", () => {
     const { sim, leader, followers } = simulateHealthyCluster();
     for (const member of sim.members) {
       member.killPod(500);
@@ -183,7 +183,10 @@ describe("power loss", () => {
     }
     settleSimulation(sim);
     expect(requireWritableLeader(sim)).toBe(leader);
-    for (const one of followers) expect(listEventReasons(sim, one)).toContain("Cloned");
+    for (const one of followers) {
+      expect(listEventReasons(sim, one)).toContain("RecoveredAfterPowerLoss");
+      expect(listEventReasons(sim, one)).not.toContain("Cloned");
+    }
   });
 
   test("replicas that lost power elect no leader while the last leader is down", () => {

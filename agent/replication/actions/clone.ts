@@ -120,7 +120,9 @@ async function selectDonor(
   const refusals: string[] = [];
   for (const member of new Set([donor, leader])) {
     try {
-      const { executed, version, password } = await queryPeerGtids(server.options, member);
+      const { executed, version, password, isOffline } = await queryPeerGtids(server.options, member);
+      // It may have lost power since it was chosen, and its data may not be verified yet.
+      if (isOffline && member !== leader) throw new Error("it is no longer serving as a replica");
       // MySQL clones only within a series, and during an upgrade or its rollback the members differ.
       const { own } = await server.session("clone").row("SELECT @@version own");
       if (compareSeries(version, String(own)) !== 0)

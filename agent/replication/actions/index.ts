@@ -13,6 +13,7 @@ import { commitMarkerTransaction } from "./mark";
 import { openPrimaryToClients } from "./open";
 import { quiescePrimary } from "./quiesce";
 import { readReceivedGtids, stopReplicationReceiver } from "./receiver";
+import { recoverDataAfterPowerLoss } from "./recoverData";
 import { rewindCrashedPrimary } from "./rewind";
 import { setRequiredAcknowledgements } from "./setAcks";
 import { startMysqld } from "./start";
@@ -30,6 +31,7 @@ export const mysqldActionHandlers: { readonly [Name in MysqldActionName]: Mysqld
   quiesce: quiescePrimary,
   follow: followPrimary,
   rewind: rewindCrashedPrimary,
+  recoverData: recoverDataAfterPowerLoss,
   clone: cloneFromDonor,
   mark: commitMarkerTransaction,
   setAcks: setRequiredAcknowledgements,

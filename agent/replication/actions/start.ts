@@ -13,12 +13,14 @@ import type { MysqldActionHandler } from "./context";
 const STOP_TIMEOUT_MS = 90_000;
 
 export const startMysqld: MysqldActionHandler<"startMysqld"> = async ({ server }) => {
-  await server.withoutExitReports(async () => {
-    if ((await server.readProcessState()).pid === undefined) await bootMysqld(server);
-    else if (await isStartupUnfinished(server)) await resumeMysqldStartup(server, () => stopAppliers(server));
-  });
+  await server.withoutExitReports(() => startOrAdoptMysqld(server));
   return buildMysqldReadyEvent(server);
 };
+
+export async function startOrAdoptMysqld(server: MysqldServer): Promise<void> {
+  if ((await server.readProcessState()).pid === undefined) await bootMysqld(server);
+  else if (await isStartupUnfinished(server)) await resumeMysqldStartup(server, () => stopAppliers(server));
+}
 
 /** The receiver keeps running, because the primary's commits may need its acknowledgements. */
 async function stopAppliers(server: MysqldServer): Promise<void> {

@@ -33,6 +33,7 @@ export const FAULT_DESCRIPTIONS = {
   "all-mysqlds-killed": "every mysqld is killed",
   "power-lost": "the member's node loses power",
   "power-lost-everywhere": "all nodes lose power",
+  "power-lost-twice": "all nodes lose power, and again while they recover",
   "external-acknowledger": "an external semi-synchronous replica connects, then the pod is isolated",
   transfer: "a planned switchover",
 } as const;

@@ -9,7 +9,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { PowerLossVolume } from "../../powerLossVolume";
+import type { Ext4Volume } from "../../../kit/process/ext4Volume";
+import { moveToPowerLossVolume } from "../../powerLossVolume";
 import {
   NO_DATA_LOSS,
   createWriterTable,
@@ -21,7 +22,7 @@ import {
 /** The shutdown timeout of a pod with the default grace period. */
 const DEFAULT_SHUTDOWN_LIMIT_MS = "115000";
 let cluster: LoopbackCluster;
-let volume: PowerLossVolume | undefined;
+let volume: Ext4Volume | undefined;
 const env: Record<string, string> = {
   ...RELAXED_FAILOVER_TIMING.env,
   PORPOISE_SHUTDOWN_LIMIT_MS: DEFAULT_SHUTDOWN_LIMIT_MS,
@@ -35,7 +36,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await Promise.all(cluster.instances.map((instance) => instance.end()));
-  volume?.close();
+  await volume?.close();
   await cluster.close();
 });
 
@@ -65,10 +66,10 @@ async function startElsewhere(instance: LoopbackInstance): Promise<void> {
   await instance.start();
 }
 
-/** Counts the clones that the members have started. */
+/** Counts the clones and power loss recoveries that the members have started. */
 async function countClones(): Promise<number> {
   const logs = await Promise.all(cluster.instances.map(({ logFile }) => readFile(logFile, "utf8")));
-  return logs.reduce((sum, log) => sum + log.split('"verb":"clone"').length - 1, 0);
+  return logs.reduce((sum, log) => sum + log.split(/"verb":"(?:clone|recoverData)"/).length - 1, 0);
 }
 
 async function expectRejoinWithoutClone(
@@ -124,14 +125,14 @@ test("a mysqld that exceeds the grace period is killed and rejoins without a clo
 test("a replica loses no data in a power cut once its shutdown has started", async () => {
   const instance = await replica();
   await instance.terminate();
-  volume = new PowerLossVolume(instance);
+  volume = await moveToPowerLossVolume(instance);
   await instance.start();
   await settled();
   await waitUntil("relaxed durability", async () => (await readHostState(instance)).relaxed === true);
   const { writers } = await runFaultUnderWrites(cluster, "power", async () => {
     await sleep(1_000);
     await stopSlowly(instance);
-    volume?.cutPower();
+    await volume?.cutPower();
     await instance.end();
   });
   await volume.remount();

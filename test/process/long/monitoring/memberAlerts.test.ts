@@ -30,7 +30,7 @@ import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "..
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { writeDirectlyToReplica } from "../../errantWrites";
-import { PowerLossVolume } from "../../powerLossVolume";
+import { moveToPowerLossVolume } from "../../powerLossVolume";
 import { createWriterTable, UniqueIdWriter } from "../../writers";
 
 const SLOW_MS = 240_000;
@@ -79,7 +79,7 @@ async function withMembers({ ownVolumes = false } = {}): Promise<void> {
 /** Gives the instance its own volume, because other processes also fill the machine's disk. */
 async function mountVolume(instance: LoopbackInstance): Promise<void> {
   await instance.terminate();
-  const volume = new PowerLossVolume(instance, VOLUME_MB);
+  const volume = await moveToPowerLossVolume(instance, VOLUME_MB);
   cleanups.push(() => volume.close());
   await instance.start();
   await cluster.waitForPrimary({ limitMs: SLOW_MS });

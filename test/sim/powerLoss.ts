@@ -1,0 +1,60 @@
+/** Implements the `recoverData` action on the mysqld model, with the agent's own comparison of histories. */
+import type { MysqldAction, RaftTerm } from "../../agent/raft";
+import { findErrantGtids } from "../../agent/replication/gtidSets";
+import { HistoryComparison } from "../../agent/replication/powerLoss/historyComparison";
+import { hasGtid, parseGtidSet } from "../../api/mysql/gtid";
+import { SimulatedActionError, type SimulatedActionHost, type SimulatedActionSteps } from "./actionHost";
+import { isNoOpStatement, TransactionSet } from "./gtids";
+import type { SimulatedMysqld } from "./mysqld";
+
+export function* simulateRecoverDataAction(
+  host: SimulatedActionHost,
+  term: RaftTerm,
+  verb: Extract<MysqldAction, { verb: "recoverData" }>,
+): SimulatedActionSteps {
+  const { mysqld, random, bugs } = host;
+  yield random.between(5, 30);
+  connectToLeader(host, verb.leader);
+  const logged = TransactionSet.of([...mysqld.volume.binlog, ...mysqld.volume.relay]).text();
+  if (findErrantGtids(logged, { ...verb, term }) !== "")
+    return [{ type: "dataUnrecoverable", term, reason: "errant transactions" }];
+  if (!mysqld.up) {
+    yield random.between(100, 600);
+    mysqld.boot();
+  }
+  yield random.between(5, 200);
+  const history = connectToLeader(host, verb.leader).volume.binlog;
+  const comparison = new HistoryComparison(parseGtidSet(mysqld.received.text()));
+  for (const tx of history)
+    comparison.add({ gtid: tx.gtid, kind: isNoOpStatement(tx) ? "statement" : "rows" });
+  const { verdict } = comparison;
+  if (!verdict.isSound && !bugs.has("acceptsMissingRows"))
+    return [{ type: "dataUnrecoverable", term, reason: verdict.reason }];
+  if (verdict.isSound && !bugs.has("leavesGtidGaps")) {
+    const unrecorded = parseGtidSet(verdict.unrecorded);
+    for (const [index, tx] of history.entries())
+      if (hasGtid(unrecorded, tx.gtid)) mysqld.volume.binlog.splice(index, 0, tx);
+    mysqld.volume.committed = mysqld.volume.binlog.length;
+    mysqld.reloadFromVolume();
+  }
+  yield random.between(1, 20);
+  return [
+    { type: "dataRecovered", term, leaderGtids: verb.electedSet },
+    { type: "mysqldReady", received: mysqld.received.text(), serverUuid: mysqld.volume.uuid },
+  ];
+}
+
+function connectToLeader(
+  { env, mysqld, getInstanceName }: SimulatedActionHost,
+  leader: string,
+): SimulatedMysqld {
+  const name = getInstanceName(leader);
+  const source = env.findMysqld(name);
+  if (
+    source?.up !== true ||
+    !env.network.canReach(name, mysqld.name) ||
+    !env.network.canReach(mysqld.name, name)
+  )
+    throw new SimulatedActionError("the leader is unreachable");
+  return source;
+}
