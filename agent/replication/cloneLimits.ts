@@ -3,8 +3,8 @@
  *
  * By default MySQL copies as fast as it can with up to 16 threads, at the expense of the donor's clients. All
  * limits are set on the recipient (MySQL 9.7 Reference Manual, "Clone System Variables":
- * https://dev.mysql.com/doc/refman/9.7/en/clone-plugin-options-variables.html). The donor's `clone_block_ddl`
- * stays OFF, so ALTER TABLE does not wait for a clone.
+ * https://dev.mysql.com/doc/refman/9.7/en/clone-plugin-options-variables.html). `clone_block_ddl`
+ * stays OFF, so ALTER TABLE on the donor waits only while changed pages are copied.
  */
 import { CLONE_BANDWIDTH_OPTION, CLONE_MIB_PER_S, type CloneDonorRole } from "../../api/mysql/clone";
 import { toBareOptionName } from "../../api/mysql/options";

@@ -474,7 +474,7 @@ export class SiteRoleManager {
   private async waitForGtids(
     request: Extract<WriterRoleRequest, { do: "await" }>,
   ): Promise<WriterRoleResponse> {
-    const missing = await waitForExecutedGtids(this.server.session("siteWait"), request);
+    const missing = await waitForExecutedGtids(this.server, request);
     if (missing === 0) await this.enqueue(() => this.reconcile());
     return this.buildResponse(missing);
   }

@@ -15,6 +15,7 @@ import { updateApplierProgress, INNODB_ACTIVITY_QUERY, type ApplierProgressSampl
 import { killStaleDumpThreads } from "./killStaleDumpThreads";
 import type { MysqldActionHandler, MysqldActionContext } from "./context";
 import { disableSemiSyncSource } from "./disarm";
+import { endClonesBlockingApplier } from "../../mysqld/blockingClones";
 import { closeMysqldToClients } from "../../mysqld/gate";
 import { removeRemoteChannelIfPresent } from "./remoteCluster";
 import { stopReplicationThreads } from "./stopReplica";
@@ -64,6 +65,7 @@ async function applyAll(context: MysqldActionContext, retrieved: string): Promis
       `${buildWaitForGtidsQuery(retrieved, WAIT_SLICE_S)}, @@global.gtid_executed executed`,
     );
     if (Number(row?.["late"]) === 0) return;
+    await endClonesBlockingApplier(context.query, context.server.options);
     const work = Number((await context.query(INNODB_ACTIVITY_QUERY))[0]?.["work"]);
     progress = updateApplierProgress(progress, {
       executed: String(row?.["executed"]),
