@@ -31,7 +31,7 @@ export interface CapabilityRuntime {
   readonly background?: readonly BackgroundReconciler[];
   readonly gauges?: Pick<
     ControllerMetricSources,
-    "backups" | "archives" | "backupHistory" | "failedAccounts"
+    "backups" | "archives" | "backupHistory" | "schedules" | "failedAccounts"
   >;
 }
 

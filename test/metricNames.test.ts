@@ -83,6 +83,20 @@ async function controllerText(): Promise<string> {
       expectedSinceMs: NOW * 1_000,
       full: { key: "retail/sunday", name: "sunday", endedMs: NOW * 1_000, sizeBytes: 1_024 },
     }),
+    schedules: () => [
+      {
+        apiVersion: "porpoise.dev/v1",
+        kind: "MySQLBackupSchedule",
+        metadata: { name: "nightly", namespace: "retail" },
+        spec: { cluster: "shop", schedule: "30 2 * * *", restoreTest: { schedule: "0 6 * * *" } },
+        status: {
+          restoreTest: {
+            activeSince: "2020-01-01T00:00:00Z",
+            lastSuccess: { backup: "sunday", endTime: lastEnd.at, recoverySeconds: 60 },
+          },
+        },
+      },
+    ],
     backups: () => [{ cluster: "retail/shop", endedSeconds: NOW }],
     archives: () => [{ cluster: "retail/shop", lagSeconds: 12, fromSeconds: NOW, toSeconds: NOW }],
   });

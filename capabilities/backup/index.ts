@@ -20,6 +20,7 @@ import {
   createOpenRestoreIndex,
   sweepRestores,
 } from "./restores/reconciler";
+import { RestoreTestController } from "./restoreTests/controller";
 
 export const backupCapability: CapabilityDefinition = {
   name: "backup",
@@ -33,7 +34,9 @@ export const backupCapability: CapabilityDefinition = {
   setUp({ kube, log, settings, now, clusters, hasRecordChanged }) {
     const book = new BackupHistoryCache();
     const archives = new ArchiveProgressCache();
-    const isNeeded = createRequiredBackupCheck(archives, clusters.getCached, now);
+    const restoreTests = new RestoreTestController({ kube, log, now }, settings);
+    const isNeededByArchive = createRequiredBackupCheck(archives, clusters.getCached, now);
+    const isNeeded = (backup: MySQLBackup) => isNeededByArchive(backup) || restoreTests.isUnderTest(backup);
     const backups = {
       open: createOpenBackupIndex(clusters.allowsNamespace),
       book,
@@ -53,7 +56,10 @@ export const backupCapability: CapabilityDefinition = {
         watchResource<MySQLRestore>(restores.open.kind, (restore, enqueue) => {
           if (hasRecordChanged(restore)) enqueue(restores.open.update(restore));
         }),
-        watchResource(loops.schedules.loop.kind, (schedule) => loops.schedules.loop.enqueueIfDue(schedule)),
+        watchResource(loops.schedules.loop.kind, (schedule) => {
+          loops.schedules.loop.enqueueIfDue(schedule);
+          restoreTests.loop.enqueueIfDue(schedule);
+        }),
         watchResource(loops.surveys.kind, (store) => loops.surveys.enqueueIfDue(store)),
         watchOwned("apps/v1", "Deployment"),
       ],
@@ -67,11 +73,13 @@ export const backupCapability: CapabilityDefinition = {
       ],
       background: [
         { resync: (time) => sweepRestores({ kube, log, open: restores.open }, time) },
+        { resync: () => restoreTests.sweep().then(() => []) },
         { resync: (time) => loops.sweep(time) },
       ],
       gauges: {
         backupHistory: (cluster) => book.summariseCluster(cluster),
         backups: () => book.listLastSuccessTimes(),
+        schedules: () => restoreTests.schedules ?? [],
         archives: () => archives.collectMetrics(now()),
       },
     };

@@ -202,6 +202,26 @@ groups:
           description: Check the status of the cluster's most recent MySQLBackup for the cause.
           page: docs/backup.md#monitoring-backup-age
           runbook_url: docs/runbooks.md#porpoiseneverbackedup
+      - alert: PorpoiseRestoreTestFailed
+        expr: (max by (namespace, cluster, mysql_cluster, schedule) (porpoise_restore_test_failed) == 1) unless on (namespace, cluster, mysql_cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The most recent restore test of MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} failed (schedule {{ $labels.schedule }}).
+          description: Check status.restoreTest.lastResult of the MySQLBackupSchedule for the cause.
+          page: docs/restore-tests.md#results
+          runbook_url: docs/runbooks.md#porpoiserestoretestfailed
+      - alert: PorpoiseRestoreTestOverdue
+        expr: (max by (namespace, cluster, mysql_cluster, schedule) (porpoise_restore_test_last_success_timestamp_seconds < porpoise_restore_test_expected_since_timestamp_seconds) unless max by (namespace, cluster, mysql_cluster, schedule) (porpoise_restore_test_failed) == 1) unless on (namespace, cluster, mysql_cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Two restore tests of MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} were due, and neither has finished (schedule {{ $labels.schedule }}).
+          description: Check status.restoreTest.message of the MySQLBackupSchedule to see what the test is waiting for.
+          page: docs/restore-tests.md#results
+          runbook_url: docs/runbooks.md#porpoiserestoretestoverdue
       - alert: PorpoiseArchiveBehind
         expr: (max by (namespace, cluster, mysql_cluster) (porpoise_archive_lag_seconds > porpoise_archive_lag_limit_seconds)) unless on (namespace, cluster, mysql_cluster) min_over_time(porpoise_cluster_active[3m]) == 0
         for: 5m

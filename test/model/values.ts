@@ -103,6 +103,8 @@ const VALUES_BY_PATH: readonly (readonly [RegExp, Values])[] = [
   ],
   [/\.schedule$/, values([RARE_WINDOW.schedule], ["daily"])],
   [/\.timeZone$/, reference("Europe/Berlin")],
+  [/\.assertion\.sql$/, values(["SELECT 1"], [""])],
+  [/\.assertion\.database$/, values(["app"], [""])],
   [/\.(heartbeat|catchUpDelay)$/, values(["100ms"], ["100s", "100"])],
   [/\.(electionTimeout|drainDelay|wait|maxLag|delay|settle|interval|over)$/, values(["5s"], ["5", "5ms"])],
   [/(eadline|\.timeout|\.overlap|\.ttl)$/, values(["2h"], ["2", "2s"])],

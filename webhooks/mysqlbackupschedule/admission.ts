@@ -16,11 +16,13 @@ import {
   type ReferencedClusterFacts,
 } from "../common/cluster";
 import { validateBackupScheduleTimes } from "./cron";
+import { validateRestoreTest } from "./restoreTest";
 
 /** Messages are shown in this order. */
 export const SCHEDULE_ADMISSION_RULES: readonly AdmissionRule<MySQLBackupSchedule, BackupAdmissionFacts>[] = [
   validateNamespaceAllowed,
   validateBackupScheduleTimes,
+  validateRestoreTest,
   warnMissingCluster,
   warnMissingStore,
   warnRetainedScratchVolumes,

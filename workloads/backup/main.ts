@@ -2,8 +2,8 @@
  * Entry point of the backup bundle.
  *
  * Jobs run `backup.js COMMAND CONFIG`, where COMMAND is backup, snapshot, dump, restore, databases, exchange,
- * init, move-in, clone, adopt, upgrade-check, list or delete. The commands `archive` (the binary log
- * archiver), `link` (the replication link) and `binlog-gateway` run until they are terminated.
+ * init, move-in, clone, adopt, upgrade-check, restore-test, list or delete. The commands `archive` (the binary
+ * log archiver), `link` (the replication link) and `binlog-gateway` run until they are terminated.
  *
  * CONFIG is a JSON file written by the controller (see api/wire/), or `-` for standard input. The result or
  * the error is written as JSON to the termination message, and the exit code is 0 or 1.
@@ -49,6 +49,7 @@ import { copyExternalServer } from "../migration/initialCopy";
 import { checkSchemaForUpgrade } from "./upgradeCheck/checkSchema";
 import { initialiseFromSql } from "./dump/init";
 import { findLogicalBackup, restoreLogicalBackup } from "./dump/restore";
+import { runRestoreTest } from "./physical/restoreTest";
 import { openBackupStore } from "./store/open";
 import { DEFAULT_STORE_LIMITS } from "./store/requests";
 
@@ -90,6 +91,7 @@ const STORE_COMMANDS = {
       ...summariseAccounts(accounts),
     };
   },
+  "restore-test": runRestoreTest,
   async databases(
     config: DatabaseRestoreConfig,
     dependencies: BackupJobDependencies,

@@ -78,6 +78,7 @@ export interface BackupCommandInput {
     | "adopt"
     | "dump"
     | "restore"
+    | "restore-test"
     | "databases"
     | "exchange"
     | "init"

@@ -54,6 +54,7 @@ export function startController(
   const metrics = createControllerMetrics({
     backups: () => runtimes.flatMap(({ gauges }) => gauges?.backups?.() ?? []),
     archives: () => runtimes.flatMap(({ gauges }) => gauges?.archives?.() ?? []),
+    schedules: () => runtimes.flatMap(({ gauges }) => gauges?.schedules?.() ?? []),
     backupHistory: (cluster) =>
       runtimes.flatMap(({ gauges }) => gauges?.backupHistory?.(cluster) ?? []).at(0),
     failedAccounts: (key) => runtimes.flatMap(({ gauges }) => gauges?.failedAccounts?.(key) ?? []),

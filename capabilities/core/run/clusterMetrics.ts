@@ -1,9 +1,11 @@
 /** Exports what is expected of each cluster, so that alerts follow its settings and notice missing series. */
 import { Gauge, type Registry } from "prom-client";
 import { parseDurationMs } from "../../../api/kinds/duration";
+import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { isStopRequested } from "../cluster/cluster";
 import type { BackupHistorySummary } from "./observedBackups";
+import { registerRestoreTestMetrics } from "./restoreTestMetrics";
 import { findClusterCondition } from "./status/facts";
 
 export interface ClusterMetricSources {
@@ -11,6 +13,7 @@ export interface ClusterMetricSources {
   readonly known?: () => readonly MySQLCluster[];
   /** Returns undefined until the backups have been loaded. */
   readonly backupHistory?: (cluster: MySQLCluster) => BackupHistorySummary | undefined;
+  readonly schedules?: () => readonly MySQLBackupSchedule[];
   /** Returns the failed MySQLUsers and MySQLDatabases of a cluster, given as "namespace/name". */
   readonly failedAccounts?: (clusterKey: string) => readonly { readonly kind: string }[];
 }
@@ -41,8 +44,9 @@ function getSiteDelaySeconds({ spec }: MySQLCluster): number | undefined {
 
 export function registerClusterMetrics(
   registers: Registry[],
-  { known = () => [], backupHistory, failedAccounts }: ClusterMetricSources,
+  { known = () => [], backupHistory, schedules = () => [], failedAccounts }: ClusterMetricSources,
 ): void {
+  registerRestoreTestMetrics(registers, known, schedules);
   const gauge = (
     name: string,
     help: string,

@@ -10,11 +10,13 @@ import {
 } from "./availability";
 
 const BY_MEMBER = "by (namespace, cluster, instance)";
+const BY_SCHEDULE = "by (namespace, cluster, schedule)";
 const HAS_PRIMARY = buildHasPrimaryExpr("porpoise_primary{$of}");
 /** A delayed read replica receives the exporter's password late, so a read replica's own agent is believed. */
 const MYSQL_UNREACHABLE = `(mysql_up{$of} == 0 unless (mysql_up{$of,role="learner"} and on (namespace, cluster, instance) porpoise_ready{$of} == 1))`;
 const LAST_BACKUP = `max ${BY_CLUSTER} (porpoise_last_good_backup_timestamp_seconds{$of})`;
 const BACKUP_EXPECTED_SINCE = `max ${BY_CLUSTER} (porpoise_backup_expected_since_timestamp_seconds{$of})`;
+const RESTORE_TEST_FAILED = `max ${BY_SCHEDULE} (porpoise_restore_test_failed{$of}) == 1`;
 
 /** Causes go into the text, because a label that changes during an incident would restart the alert. */
 const REPORTED_CAUSES = `{{ range printf "max by (condition, reason) (porpoise_cluster_trouble{namespace='%s',cluster='%s',condition=~'Available|Stalled|StorageHealthy'})" $labels.namespace $labels.cluster | query | sortByLabel "condition" }} {{ .Labels.condition }}: {{ .Labels.reason }}.{{ end }}`;
@@ -246,6 +248,27 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `MySQL cluster ${CLUSTER} has a backup schedule, but no backup has succeeded.`,
     remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
     page: "backup.md#monitoring-backup-age",
+  },
+  {
+    name: "PorpoiseRestoreTestFailed",
+    severity: "warning",
+    expr: whileActive(RESTORE_TEST_FAILED),
+    for: "5m",
+    summary: `The most recent restore test of MySQL cluster ${CLUSTER} failed (schedule {{ $labels.schedule }}).`,
+    remedy: "Check status.restoreTest.lastResult of the MySQLBackupSchedule for the cause.",
+    page: "restore-tests.md#results",
+  },
+  {
+    name: "PorpoiseRestoreTestOverdue",
+    severity: "warning",
+    expr: whileActive(
+      `max ${BY_SCHEDULE} (porpoise_restore_test_last_success_timestamp_seconds{$of} < porpoise_restore_test_expected_since_timestamp_seconds{$of}) unless ${RESTORE_TEST_FAILED}`,
+    ),
+    for: "10m",
+    summary: `Two restore tests of MySQL cluster ${CLUSTER} were due, and neither has finished (schedule {{ $labels.schedule }}).`,
+    remedy:
+      "Check status.restoreTest.message of the MySQLBackupSchedule to see what the test is waiting for.",
+    page: "restore-tests.md#results",
   },
   {
     name: "PorpoiseArchiveBehind",

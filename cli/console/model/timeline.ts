@@ -46,6 +46,7 @@ export function buildTimeline(facts: ClusterDetailsResponse): TimelineEntry[] {
     ...getVisibleItems(facts.backups).map((one) =>
       buildActionEntry(one, "backup", one.status?.base ? "differential backup" : "backup"),
     ),
+    ...buildRestoreTestEntries(facts),
     ...buildEventEntries(facts),
   ]
     .filter(({ atMs }) => !Number.isNaN(atMs))
@@ -90,6 +91,22 @@ function buildActionEntry(
     title: `${label[0]?.toUpperCase()}${label.slice(1)} ${phase.replace(/(?<=.)[A-Z]/g, (letter) => ` ${letter}`).toLowerCase()}`,
     detail: failed ?? status.result ?? status.size ?? status.restoredTo ?? metadata.name,
   };
+}
+
+function buildRestoreTestEntries({ schedules }: ClusterDetailsResponse): TimelineEntry[] {
+  return getVisibleItems(schedules).flatMap(({ metadata, status }) => {
+    const result = status?.restoreTest?.lastResult;
+    if (!result) return [];
+    const hasPassed = result.reason === "Succeeded";
+    return {
+      key: `restore-test/${metadata.name}`,
+      sort: "restore",
+      atMs: Date.parse(result.endTime),
+      tone: hasPassed ? "plain" : "bad",
+      title: hasPassed ? "Restore test passed" : "Restore test failed",
+      detail: result.message,
+    };
+  });
 }
 
 function buildFailoverEntries({ cluster }: ClusterDetailsResponse): TimelineEntry[] {
@@ -146,9 +163,10 @@ function buildScheduledEntries({ cluster, schedules, nowMs }: ClusterDetailsResp
       isExpired ? "Certificate expired" : "Certificate expires",
       tls?.issuer,
     ),
-    ...getVisibleItems(schedules).map(({ metadata: { name }, status }) =>
+    ...getVisibleItems(schedules).flatMap(({ metadata: { name }, status }) => [
       plan(name, status?.nextRun, "Next backup", name),
-    ),
+      plan(`${name}/test`, status?.restoreTest?.nextRun, "Next restore test", name),
+    ]),
     ...pending.map((what, at) => ({
       ...plan(`pending-${at}`, undefined, "Pending change", what),
       atMs: nowMs + 1,

@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { formatAge } from "../../plugin/framework/times";
 import { getClusterPhaseTone } from "../../plugin/status/accessors";
 import { buildReplicationSourceRows } from "../../plugin/status/replicationSource";
+import { buildRestoreTestRows } from "../../plugin/status/restoreTests";
 import { listClusterProblems, listClusterProgress } from "../../plugin/status/problems";
 import { appendToMetricsHistory } from "../model/rates";
 import type { ClusterDetailsResponse, LiveClusterMetrics } from "../model/wire";
@@ -154,7 +155,11 @@ function Problems({
   );
 }
 
-function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterDetailsResponse }): JSX.Element {
+function Details({
+  facts: { cluster, schedules, nowMs },
+}: {
+  readonly facts: ClusterDetailsResponse;
+}): JSX.Element {
   const { endpoints, commits, version, image, tls, secrets } = cluster.status ?? {};
   const rows: readonly (readonly [string, string | JSX.Element | undefined])[] = [
     ["Primary endpoint", endpoints?.primary],
@@ -163,6 +168,7 @@ function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterDetails
     ["Replica endpoint", endpoints?.replicas],
     ["MySQL", version],
     ["Image", image],
+    ...buildRestoreTestRows({ schedules, nowMs }),
     ["Certificate expires", tls?.notAfter && <TimestampLabel at={tls.notAfter} nowMs={nowMs} />],
     ["Application password", secrets?.app && `Secret ${secrets.app}`],
     ["Created", <TimestampLabel at={cluster.metadata.creationTimestamp} nowMs={nowMs} />],
@@ -170,8 +176,8 @@ function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterDetails
   return (
     <PageSection title="Details">
       <dl class="details">
-        {rows.map(([name, value]) => (
-          <div key={name}>
+        {rows.map(([name, value], index) => (
+          <div key={index}>
             <dt>{name}</dt>
             <dd>{value ?? "unknown"}</dd>
           </div>

@@ -14,6 +14,7 @@ import {
 } from "../framework/times";
 import type { ClusterWithRelatedResources, ResourceListResult } from "./clusterResources";
 import { buildReplicationSourceRows } from "./replicationSource";
+import { buildRestoreTestRows } from "./restoreTests";
 import { formatRecentEvents, formatRunningActions } from "./activity";
 import { formatWriteOutage, getVisibleItems, getClusterPhaseTone } from "./accessors";
 import { formatMemberTable } from "./members";
@@ -93,6 +94,7 @@ function buildSummaryRows(facts: ClusterWithRelatedResources, paint: TextColouri
     ["Last failover", ifReported(formatLastFailover(status, nowMs))],
     ["Recovery window", ifReported(formatRecoveryWindow(status))],
     ["Last backup", ifReported(formatLastBackup(facts))],
+    ...buildRestoreTestRows(facts),
     ["Certificate", formatCertificate(status, nowMs)],
     ["Passwords", formatPasswordRotation(facts)],
     ["Created", formatTimestampWithAge(metadata.creationTimestamp, nowMs)],

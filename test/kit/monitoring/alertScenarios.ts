@@ -6,6 +6,7 @@
 export type Series = Readonly<Record<string, string>>;
 
 export const shop = 'namespace="retail",cluster="shop"';
+const nightly = `{${shop},schedule="nightly"}`;
 export const formatLabels = (instance: number, more = ""): string =>
   `{${shop},instance="shop-${instance}"${more}}`;
 export const primary = formatLabels(0, ',role="primary"');
@@ -23,6 +24,9 @@ const GIB = 2 ** 30;
 
 /** `#` stands for the number of samples, and `~` for the sample interval in seconds. */
 export const HEALTHY_METRIC_SERIES: Series = {
+  [`porpoise_restore_test_failed${nightly}`]: "0x#",
+  [`porpoise_restore_test_last_success_timestamp_seconds${nightly}`]: "90x#",
+  [`porpoise_restore_test_expected_since_timestamp_seconds${nightly}`]: "60x#",
   [`porpoise_cluster_active{${shop}}`]: "1x#",
   [`porpoise_cluster_available{${shop}}`]: "1x#",
   [`porpoise_cluster_monitored{${shop}}`]: "1x#",
@@ -140,6 +144,18 @@ export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
   PorpoiseBackupOverdue: {
     // The test's clock begins in 1970.
     series: { [`porpoise_backup_expected_since_timestamp_seconds{${shop}}`]: "60x#" },
+    after: "12m",
+  },
+  PorpoiseRestoreTestFailed: {
+    series: {
+      [`porpoise_restore_test_failed${nightly}`]: "1x#",
+      [`porpoise_restore_test_last_success_timestamp_seconds${nightly}`]: "0x#",
+    },
+    after: "12m",
+    spares: "PorpoiseRestoreTestOverdue",
+  },
+  PorpoiseRestoreTestOverdue: {
+    series: { [`porpoise_restore_test_last_success_timestamp_seconds${nightly}`]: "0x#" },
     after: "12m",
   },
   PorpoiseNeverBackedUp: {

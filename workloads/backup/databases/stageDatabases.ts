@@ -3,7 +3,7 @@
  * backup is restored on a scratch volume, and the selected databases are then loaded under staging names.
  * Clients see no change until the databases are swapped (swap.ts).
  */
-import type { DatabaseRestoreConfig } from "../../../api/wire/backups";
+import type { DatabaseRestoreConfig, RestoreJobConfig } from "../../../api/wire/backups";
 import { buildStagingDatabaseName } from "../../../api/wire/stagingDatabases";
 import type { BackupJobDependencies } from "../physical/backup";
 import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqld } from "../physical/mysqld";
@@ -77,8 +77,8 @@ export async function stageRestoredDatabases(
 }
 
 /** A logical backup is also restored in full, because its views may depend on other databases. */
-async function restoreEntireBackup(
-  config: DatabaseRestoreConfig,
+export async function restoreEntireBackup(
+  config: RestoreJobConfig,
   dependencies: BackupJobDependencies,
 ): Promise<RestoredSource> {
   const found = await findLogicalBackup(config, dependencies);
