@@ -39,6 +39,7 @@ import { stageRestoredDatabases } from "./databases/stageDatabases";
 import { runDatabaseSwapStep } from "./databases/swapSteps";
 import { cloneCluster, type ClusterCloneResult } from "./physical/cloneCluster";
 import { adoptSnapshotVolume, type AdoptedVolumeResult } from "./physical/adopt";
+import { createIoActivityProbe } from "./physical/activity";
 import { JobProgressReporter, createPodAnnotationWriter } from "./physical/progress";
 import { restorePhysicalBackup } from "./physical/restore";
 import { verifySnapshotBackup } from "./physical/snapshot";
@@ -58,6 +59,8 @@ const MAX_MESSAGE_LENGTH = 3_000;
 /** The share of the termination message that account names may use. */
 const MAX_ACCOUNTS_LENGTH = 600;
 const TERMINATION_LOG = "/dev/termination-log";
+/** How long a stalled command may clean up. The step that hangs may not react to the abort signal. */
+const STALL_CLEANUP_MS = 30_000;
 
 interface StoreCommandConfig {
   readonly store: BackupStoreConfig;
@@ -202,7 +205,13 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
   for (const signal of ["SIGTERM", "SIGINT"] as const)
     process.once(signal, () => shutdown.abort(new Error(`the Job was terminated by ${signal}`)));
   const config = JSON.parse(readFileSync(file === "-" ? 0 : file, "utf8")) as never;
-  const progress = new JobProgressReporter(createPodAnnotationWriter(process.env));
+  const progress = new JobProgressReporter(createPodAnnotationWriter(process.env), {
+    isActive: createIoActivityProbe(process.pid),
+    onStall(error) {
+      shutdown.abort(error);
+      setTimeout(() => exitWithError(error), STALL_CLEANUP_MS);
+    },
+  });
   if (COMMANDS_WITHOUT_PROGRESS.includes(command)) progress.close();
   return run(config, { progress, signal: shutdown.signal }).finally(() => progress.close());
 }
@@ -249,13 +258,12 @@ function writeResult(result: object): void {
   }
 }
 
-main(process.argv.slice(2)).then(
-  (result) => {
-    writeResult(result);
-    process.exit(0);
-  },
-  (error: unknown) => {
-    writeResult({ error: getErrorMessage(error).slice(0, MAX_MESSAGE_LENGTH) });
-    process.exit(1);
-  },
-);
+function exitWithError(error: unknown): never {
+  writeResult({ error: getErrorMessage(error).slice(0, MAX_MESSAGE_LENGTH) });
+  process.exit(1);
+}
+
+main(process.argv.slice(2)).then((result) => {
+  writeResult(result);
+  process.exit(0);
+}, exitWithError);
