@@ -17,6 +17,9 @@ const TABLES = `SELECT table_schema db, table_name name, engine FROM information
   WHERE table_type = 'BASE TABLE' AND table_schema NOT IN ('mysql', 'sys', 'performance_schema', 'information_schema')
   ORDER BY 1, 2`;
 
+/** Saves round trips in a schema with many tables. */
+const TABLES_PER_STATEMENT = 10;
+
 /** CLONE copies their tables without rows. Porpoise does not let clients create such tables. */
 const ENGINES_NOT_CLONED = new Set(["MyISAM", "CSV", "ARCHIVE"]);
 
@@ -62,9 +65,14 @@ export async function startMysqldOnCopy(
     // The donor's replication channel was copied too, and refers to relay logs that do not exist here.
     await server.query("RESET REPLICA ALL");
     const tables = await server.query(TABLES);
-    for (const [index, table] of tables.entries()) {
+    for (let index = 0; index < tables.length; index += TABLES_PER_STATEMENT) {
       program.progress?.part?.(`table ${index + 1} of ${tables.length}`);
-      await assertTableOpens(server, table);
+      await server.query(
+        tables
+          .slice(index, index + TABLES_PER_STATEMENT)
+          .map(buildFirstRowQuery)
+          .join(" UNION ALL "),
+      );
     }
     const [row] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
     const gtids = formatGtidSet(parseGtidSet(String(row?.["gtids"])));
@@ -75,13 +83,14 @@ export async function startMysqldOnCopy(
   }
 }
 
-async function assertTableOpens(server: JobMysqld, { db, name, engine }: SqlResultRow): Promise<void> {
+/** @throws Error if the rows of the table were not copied */
+function buildFirstRowQuery({ db, name, engine }: SqlResultRow): string {
   const table = `${escapeId(String(db), true)}.${escapeId(String(name), true)}`;
   if (ENGINES_NOT_CLONED.has(String(engine)))
     throw new Error(
       `table ${table} uses the ${String(engine)} engine, whose rows cannot be cloned. Convert it with: ALTER TABLE ${table} ENGINE=InnoDB`,
     );
-  await server.query(`SELECT 1 FROM ${table} LIMIT 1`);
+  return `(SELECT 1 FROM ${table} LIMIT 1)`;
 }
 
 /** Removes the matching top-level entries. */

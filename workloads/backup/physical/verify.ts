@@ -67,10 +67,12 @@ export async function findCorruptPage({
   const keys: MasterKeyLookup = encryption
     ? await new KeyringManager({ datadir, command, encryption }).loadBinlogKeys()
     : () => undefined;
-  async function* read(files: readonly string[]): AsyncGenerator<Buffer> {
+  async function* read(files: readonly string[], bytes: number): AsyncGenerator<Buffer> {
+    // A full buffer for each of many small files would keep the garbage collector busy.
+    const highWaterMark = Math.min(CHUNK_BYTES, bytes + 1);
     for (const file of files)
       for await (const chunk of createReadStream(join(datadir, file), {
-        highWaterMark: CHUNK_BYTES,
+        highWaterMark,
         signal,
       })) {
         progress?.add((chunk as Buffer).length);
@@ -88,8 +90,9 @@ export async function findCorruptPage({
     "checking",
     checked.reduce((sum, { bytes }) => sum + bytes, 0),
   );
-  for (const files of [system, ...others.map(({ name }) => [name])]) {
-    const { corrupt } = await checkTablespace(read(files), keys);
+  const tablespaces = others.map(({ name, bytes }) => ({ files: [name], bytes }));
+  for (const { files, bytes } of [{ files: system, bytes: Infinity }, ...tablespaces]) {
+    const { corrupt } = await checkTablespace(read(files, bytes), keys);
     if (corrupt) return { ...corrupt, file: files.join(", ") };
   }
   return undefined;
