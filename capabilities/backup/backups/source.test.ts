@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { buildSampleMemberStatus, buildSampleCluster } from "../../../test/kit/controller/fakes";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { buildScratchVolume, computeScratchSizeGib } from "../jobs/scratch";
+import { buildScratchVolume, computeScratchSizeGib, excludeLogsFromDiskUsage } from "../jobs/scratch";
 import { chooseBackupSource } from "./source";
 
 const cluster = buildSampleCluster();
@@ -134,6 +134,15 @@ describe("the scratch volume", () => {
     ["fits the data of a manually expanded volume", full(300, 500, 300 * GIB), 360],
     ["is based on the requested size when disk usage is unknown", undefined, 120],
   ])("%s", (_, source, expected) => expect(computeScratchSizeGib(large, source)).toBe(expected));
+
+  test.each([
+    ["excludes the binary logs of a backup's source", 70 * GIB, 12],
+    ["includes the binary logs if an older agent does not report their size", undefined, 96],
+  ])("%s", (_, logBytes, expected) => {
+    const disk = { freeBytes: 20 * GIB, totalBytes: 100 * GIB, ownBytes: 80 * GIB, logBytes };
+    const source = excludeLogsFromDiskUsage(observedInstance("shop-1", { disk }));
+    expect(computeScratchSizeGib(large, source)).toBe(expected);
+  });
 
   test("uses the data volumes' StorageClass unless another is specified", () => {
     const classOf = (spec: Parameters<typeof buildSampleCluster>[0]) =>

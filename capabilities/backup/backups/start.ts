@@ -23,6 +23,7 @@ import {
   mountReplicationCredentials,
   type BackupJobInput,
 } from "../jobs/jobs";
+import { scaleJobCpuLimit } from "../jobs/resources";
 import { buildBackupPodOptions } from "../jobs/placement";
 import { ensureJob, describeJobRejection } from "../jobs/launch";
 import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
@@ -37,7 +38,12 @@ import {
   getEffectiveBackupMethod,
   buildWaitingBackupStatus,
 } from "./status";
-import { findScratchStorageClass, isMeasuringDataSize, buildScratchVolume } from "../jobs/scratch";
+import {
+  findScratchStorageClass,
+  isMeasuringDataSize,
+  buildScratchVolume,
+  excludeLogsFromDiskUsage,
+} from "../jobs/scratch";
 import {
   buildEphemeralSnapshotVolume,
   getVolumeSnapshotRef,
@@ -59,14 +65,19 @@ import {
 import type { UnsupportedSnapshotStorage } from "../../core/run/observedBackups";
 import { chooseBackupSource, findHealthyBackupSource, type BackupSourceMember } from "./source";
 
-/** Limits how long a hung backup can block the backups queued behind it. */
+/** Limits how long a hung backup can block those queued behind it. Progress extends it (jobs/deadline.ts). */
 const DEFAULT_DEADLINE = "24h";
 
 /** How long a backup waits for the source's agent to measure its data size. */
 const MEASUREMENT_TIMEOUT_MS = 60_000;
 
-export function getBackupDeadlineMs({ spec }: MySQLBackup, cluster?: DefaultedCluster): number {
-  return parseDurationMs(spec.deadline ?? cluster?.spec.backup?.job?.deadline ?? DEFAULT_DEADLINE);
+export const getUserBackupDeadline = (
+  { spec }: MySQLBackup,
+  cluster?: DefaultedCluster,
+): string | undefined => spec.deadline ?? cluster?.spec.backup?.job?.deadline;
+
+export function getBackupDeadlineMs(backup: MySQLBackup, cluster?: DefaultedCluster): number {
+  return parseDurationMs(getUserBackupDeadline(backup, cluster) ?? DEFAULT_DEADLINE);
 }
 
 /** The Job runs in the cluster's namespace, because it needs the cluster's Secrets. */
@@ -381,9 +392,10 @@ function buildCopyJob(
   return buildMysqldJob(input, {
     cluster: withImageOfInstance({ cluster, observed }, source.name),
     settings,
-    resources: BACKUP_JOB_RESOURCES,
+    resources:
+      input.command === "dump" ? scaleJobCpuLimit(BACKUP_JOB_RESOURCES, cluster) : BACKUP_JOB_RESOURCES,
     ...buildBackupPodOptions(cluster),
-    data: buildScratchVolume(cluster, instance, storageClass),
+    data: buildScratchVolume(cluster, instance && excludeLogsFromDiskUsage(instance), storageClass),
     dataPath: BACKUP_POD_PATHS.scratch,
     secrets: [...mountReplicationCredentials(name), ...mountBackupEncryptionKey(cluster)],
   });

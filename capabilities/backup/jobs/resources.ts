@@ -10,24 +10,27 @@ const GIB = 2 ** 30;
 const INSTANCE_MEMORY_SHARE = 1 / 4;
 
 /**
- * Raises a Job's limits to the cores of an instance and a quarter of its memory. The requests stay the same,
- * because an in-place restore must fit on the node of an instance, which may have little left to allocate.
+ * Raises a Job's CPU limit to the cores of an instance. The requests stay the same, because an in-place
+ * restore must fit on the node of an instance, which may have little left to allocate.
  */
-export function scaleJobLimits(
-  { requests, limits = {} }: V1ResourceRequirements,
+export function scaleJobCpuLimit(
+  defaults: V1ResourceRequirements,
   cluster: DefaultedCluster,
 ): V1ResourceRequirements {
   const instance = buildMysqlResources(cluster);
   const cpu = instance.limits?.["cpu"] ?? instance.requests?.["cpu"] ?? "0";
+  const isMore =
+    (parseQuantityNanos(cpu) ?? 0n) > (parseQuantityNanos(defaults.limits?.["cpu"] ?? "0") ?? 0n);
+  return isMore ? { ...defaults, limits: { ...defaults.limits, cpu } } : defaults;
+}
+
+/** Also raises the memory limit, to a quarter of an instance's memory. */
+export function scaleJobLimits(
+  defaults: V1ResourceRequirements,
+  cluster: DefaultedCluster,
+): V1ResourceRequirements {
+  const scaled = scaleJobCpuLimit(defaults, cluster);
   const memoryGib = Math.floor((INSTANCE_MEMORY_SHARE * getMysqlMemoryBytes(cluster)) / GIB);
-  const hasMoreCpu = (parseQuantityNanos(cpu) ?? 0n) > (parseQuantityNanos(limits["cpu"] ?? "0") ?? 0n);
-  const hasMoreMemory = memoryGib * GIB > parseQuantity(limits["memory"] ?? "0");
-  return {
-    requests,
-    limits: {
-      ...limits,
-      ...(hasMoreCpu && { cpu }),
-      ...(hasMoreMemory && { memory: canonicaliseQuantity(`${memoryGib}Gi`) }),
-    },
-  };
+  if (memoryGib * GIB <= parseQuantity(scaled.limits?.["memory"] ?? "0")) return scaled;
+  return { ...scaled, limits: { ...scaled.limits, memory: canonicaliseQuantity(`${memoryGib}Gi`) } };
 }

@@ -50,6 +50,17 @@ export function buildScratchVolume(
 }
 
 /**
+ * A clone copies no binary or relay logs. Restores keep that space as a margin, because a backup may be
+ * larger than the current data.
+ */
+export function excludeLogsFromDiskUsage(source: ObservedInstance): ObservedInstance {
+  const { member } = source;
+  if (member?.disk?.ownBytes === undefined) return source;
+  const { ownBytes, logBytes = 0 } = member.disk;
+  return { ...source, member: { ...member, disk: { ...member.disk, ownBytes: ownBytes - logBytes } } };
+}
+
+/**
  * Returns whether the source is about to report its data size. An agent on a shared disk measures that a few
  * seconds after it starts.
  */

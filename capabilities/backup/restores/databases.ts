@@ -15,6 +15,7 @@ import {
   mountBackupEncryptionKey,
   type BackupJobInput,
 } from "../jobs/jobs";
+import { scaleJobLimits } from "../jobs/resources";
 import { ensureJob } from "../jobs/launch";
 import { ensureFullStop } from "../jobs/progress";
 import { findScratchStorageClass, buildScratchVolume } from "../jobs/scratch";
@@ -125,7 +126,7 @@ async function createLoadJob(
   const job = buildMysqldJob(input, {
     cluster,
     settings,
-    resources: RESTORE_JOB_RESOURCES,
+    resources: scaleJobLimits(RESTORE_JOB_RESOURCES, cluster),
     data: buildScratchVolume(cluster, largest, await findScratchStorageClass(kube, cluster)),
     dataPath: BACKUP_POD_PATHS.scratch,
     secrets: [
