@@ -3,6 +3,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connectToMysqld } from "../../../agent/mysqld/connect";
 import type { BackupStoreConfig } from "../../../api/wire/backups";
+import { POD_ENV } from "../../../api/wire/paths";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
@@ -18,14 +19,14 @@ import {
 } from "../../kit/process/cluster";
 import { waitUntil } from "../../kit/waits";
 
-/** The memory settings of a 1 GiB pod, with agent timeouts that tolerate a heavily loaded machine. */
+/** The memory settings of a 1 GiB pod. Clones between members have no rate limit. */
+export const BENCHMARK_MYSQL_OPTIONS = {
+  innodb_buffer_pool_size: "512M",
+  innodb_redo_log_capacity: "256M",
+  clone_max_data_bandwidth: "0",
+};
+/** Agent timeouts that tolerate a heavily loaded machine. */
 const OPTIONS = {
-  config: {
-    innodb_buffer_pool_size: "512M",
-    innodb_redo_log_capacity: "256M",
-    // Cloning the second instance is not part of the measurement.
-    clone_max_data_bandwidth: "0",
-  },
   timing: { heartbeatMs: 500, electionTimeoutMs: 8_000 },
   env: { PORPOISE_PEER_TIMEOUT_MS: "4000" },
 };
@@ -35,7 +36,7 @@ const START_TIMEOUT_MS = 900_000;
 const CLONE_TIMEOUT_MS_PER_GIB = 300_000;
 
 /** Faster than any disk. Otherwise the benchmark would only measure the default limit of 64 MiB/s. */
-const UNLIMITED_BYTES_PER_SECOND = 16 * 2 ** 30;
+export const UNLIMITED_BYTES_PER_SECOND = 16 * 2 ** 30;
 
 const ROWS = 20_000;
 /** Each row holds 500 random bytes as 1,000 hexadecimal digits, so it compresses to half its size. */
@@ -49,15 +50,12 @@ export class BackupBenchmarkCluster {
   ) {}
 
   static async create(gib: number): Promise<BackupBenchmarkCluster> {
-    const cluster = await LoopbackCluster.start({ ...OPTIONS, net: NET, members: 1, template: true });
+    const { cluster, primary } = await startSingleInstance();
     try {
-      const primary = await cluster.waitForPrimary({ limitMs: START_TIMEOUT_MS });
-      await cluster.putIntent({ initialised: true });
-      await waitUntil("the application account to accept logins", async () => {
-        (await connectAsApplication(primary.host)).destroy();
-        return true;
-      });
-      await loadTestData(primary, gib);
+      await loadWithoutLogs(primary, [
+        "CREATE TABLE app.filler (id BIGINT AUTO_INCREMENT PRIMARY KEY, bytes VARCHAR(1000)) CHARACTER SET latin1",
+        ...Array<string>(Math.ceil((gib * 2 ** 30) / (1_000 * ROWS))).fill(FILL),
+      ]);
       const replica = await cluster.add({ role: "voter" });
       const witness = await cluster.add({ role: "witness" });
       const names = [primary, replica, witness].map(({ name }) => name);
@@ -83,7 +81,7 @@ export class BackupBenchmarkCluster {
     mkdirSync(this.store.path, { recursive: true });
     const limit = unlimited ? { bytesPerSecond: UNLIMITED_BYTES_PER_SECOND } : {};
     const config = prepareBackupJobConfig(this.cluster, this.replica, { store: this.store, uid, ...limit });
-    return { job: startBackupJobProcess(this.cluster.directory, "backup", config), path: config.path };
+    return { job: startBenchmarkJob(this.cluster, "backup", config), path: config.path };
   }
 
   /** Starts a restore. With `latest`, it also replays all archived binary logs. */
@@ -95,7 +93,7 @@ export class BackupBenchmarkCluster {
       data: this.volume,
       ...to,
     });
-    return startBackupJobProcess(this.cluster.directory, "restore", config);
+    return startBenchmarkJob(this.cluster, "restore", config);
   }
 
   get certificates(): string {
@@ -107,11 +105,44 @@ export class BackupBenchmarkCluster {
   }
 }
 
+/** Starts a Job with the memory limit and the Node.js option that its pod has. */
+export const startBenchmarkJob = (
+  { directory }: LoopbackCluster,
+  command: string,
+  config: object,
+): BackupJobProcess =>
+  startBackupJobProcess(directory, command, config, {
+    env: { [POD_ENV.memory]: String(2 * 2 ** 30), NODE_OPTIONS: "--max-semi-space-size=1" },
+  });
+
+export async function startSingleInstance(
+  mysqlOptions: Readonly<Record<string, string>> = {},
+  net = NET,
+): Promise<Pick<BackupBenchmarkCluster, "cluster" | "primary">> {
+  const config = { ...BENCHMARK_MYSQL_OPTIONS, ...mysqlOptions };
+  const cluster = await LoopbackCluster.start({ ...OPTIONS, config, net, members: 1, template: true });
+  try {
+    const primary = await cluster.waitForPrimary({ limitMs: START_TIMEOUT_MS });
+    await cluster.putIntent({ initialised: true });
+    await waitUntil("the application account to accept logins", async () => {
+      (await connectAsApplication(primary.host)).destroy();
+      return true;
+    });
+    return { cluster, primary };
+  } catch (error) {
+    await cluster.close();
+    throw error;
+  }
+}
+
 /**
  * Loads data with the binary log and redo log disabled, since each would be as large as the data. The second
  * instance receives the data by cloning.
  */
-async function loadTestData(primary: LoopbackInstance, gib: number): Promise<void> {
+export async function loadWithoutLogs(
+  primary: LoopbackInstance,
+  statements: Iterable<string>,
+): Promise<void> {
   const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const socketPath = join(primary.directory, "run/mysqld.sock");
   if (!existsSync(socketPath)) throw new Error(`${primary.name} has no socket at ${socketPath}`);
@@ -120,10 +151,7 @@ async function loadTestData(primary: LoopbackInstance, gib: number): Promise<voi
     await connection.query("SET sql_log_bin=0");
     await connection.query("SET cte_max_recursion_depth=1000000");
     await connection.query("ALTER INSTANCE DISABLE INNODB REDO_LOG");
-    await connection.query(
-      "CREATE TABLE app.filler (id BIGINT AUTO_INCREMENT PRIMARY KEY, bytes VARCHAR(1000)) CHARACTER SET latin1",
-    );
-    for (let rows = 0; rows * 1_000 < gib * 2 ** 30; rows += ROWS) await connection.query(FILL);
+    for (const statement of statements) await connection.query(statement);
     await connection.query("ALTER INSTANCE ENABLE INNODB REDO_LOG");
     await connection.query("FLUSH BINARY LOGS");
     const [logs] = await connection.query("SHOW BINARY LOGS");

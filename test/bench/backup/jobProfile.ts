@@ -46,6 +46,11 @@ export async function profileJob(job: BackupJobProcess): Promise<JobProfile> {
   return { result, ms, peakBytes, phasesMs: computePhaseDurations([...phaseStarts], ms) };
 }
 
+export const formatPhases = ({ phasesMs }: JobProfile): string =>
+  Object.entries(phasesMs)
+    .map(([phase, ms]) => `${phase} ${(ms / 1_000).toFixed(0)} s`)
+    .join(", ");
+
 function computePhaseDurations(
   phaseStarts: readonly (readonly [Phase, number])[],
   end: number,

@@ -6,6 +6,8 @@
  * - GIB=1,3,10: data sizes. The machine needs six times as much free space.
  * - ROUNDS=3: rounds of cp, backup and restore. Defaults to 3 up to 1 GiB, 2 up to 3 GiB, and otherwise 1.
  * - ARCHIVE_S=60: seconds of writes to archive.
+ * - SCALE=data or SCALE=tables: runs scale.ts instead, with GIB=10 or TABLES=20000.
+ * - ONLY=replay: measures only the binary log replay, ROUNDS times, and writes backup-replay.json.
  *
  * The effect on clients and the replay are measured only at the first size. The 64 MiB/s limit that protects
  * the donor is lifted when measuring backup speed, but applies when measuring the effect on clients.
@@ -17,7 +19,11 @@ import {
   runTimedStep,
   formatTextTable,
 } from "../../kit/command/terminal";
-import { publishBenchmarkResult, writeBenchmarkResult } from "../../kit/command/result";
+import {
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+} from "../../kit/command/result";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { installMysqlPackage } from "../../kit/process/mysqlPackage";
 import {
@@ -35,6 +41,7 @@ import {
   compareReplicaWithPrimary,
 } from "./measure";
 import { BackupBenchmarkCluster } from "./cluster";
+import { measureAtScale } from "./scale";
 
 const sizes = (process.env["GIB"] || "1").split(",").map(Number);
 
@@ -43,6 +50,39 @@ async function main(): Promise<void> {
     throw new Error(`GIB must be a comma-separated list of positive numbers; got ${process.env["GIB"]}`);
   const archiveS = readPositiveNumberFromEnv("ARCHIVE_S", 60);
   await installMysqlPackage();
+  if (process.env["SCALE"]) return measureAtScale(process.env["SCALE"]);
+  return process.env["ONLY"] === "replay" ? measureReplay(archiveS) : measureAllSizes(archiveS);
+}
+
+async function measureReplay(archiveS: number): Promise<void> {
+  const subject = await runTimedStep("creating two instances", () => BackupBenchmarkCluster.create(0));
+  try {
+    const { term } = await subject.primary.status();
+    const rounds: Pick<BackupMeasurements, "written" | "applied">[] = [];
+    while (rounds.length < readPositiveNumberFromEnv("ROUNDS", 3))
+      rounds.push(await measureArchiveReplayRates(subject, archiveS));
+    const [written, applied] = [rounds.flatMap((one) => one.written), rounds.flatMap((one) => one.applied)];
+    const ratios = applied.map((rate, round) => rate / (written[round] ?? NaN));
+    writeBenchmarkResult({
+      name: "backup-replay",
+      seed: null,
+      rows: [
+        ...summariseMeasurements("written while archived", "1/s", written),
+        ...summariseMeasurements("applied from the archive", "1/s", applied),
+        ...summariseMeasurements("archive applied / written", "ratio", ratios),
+      ],
+      faults: 0,
+      ...(await compareReplicaWithPrimary(subject)),
+      falseFailovers: (await subject.primary.status()).term - term,
+    });
+    publishBenchmarkResult("backup-replay");
+    printCompletedStep(`archive applied / written: ${ratios.map((ratio) => ratio.toFixed(2)).join(", ")}`);
+  } finally {
+    await subject.cluster.close();
+  }
+}
+
+async function measureAllSizes(archiveS: number): Promise<void> {
   const all: BackupMeasurements[] = [];
   const totals = { lost: 0, divergent: 0, falseFailovers: 0 };
   for (const gib of sizes) {

@@ -21,7 +21,7 @@ import { queryExecutedGtidText } from "../../process/checksums";
 import { runWriteLoad } from "../cost/load";
 import type { BackupMeasurements } from "./results";
 import { getPrimaryConnectionOptions, type BackupBenchmarkCluster } from "./cluster";
-import { profileJob, type JobProfile } from "./jobProfile";
+import { formatPhases, profileJob } from "./jobProfile";
 
 const WRITERS = 8;
 const MAX_ATTEMPTS = 5;
@@ -65,11 +65,6 @@ export async function measureBackupAndRestore(
   }
   return measurements;
 }
-
-const formatPhases = ({ phasesMs }: JobProfile): string =>
-  Object.entries(phasesMs)
-    .map(([phase, ms]) => `${phase} ${(ms / 1_000).toFixed(0)} s`)
-    .join(", ");
 
 const run = promisify(execFile);
 

@@ -28,7 +28,7 @@ export const BACKUP_PERFORMANCE_GOALS = {
   "backup / cp": { least: 0.5 },
   "restore / cp": { least: 0.5 },
   "writes beside a backup / alone": { least: 0.9 },
-  "archive applied / written": { least: 1.5 },
+  "archive applied / written": { least: 4 },
   "memory of a Job, MiB": { most: 512 },
 } as const;
 export type BackupGoalName = keyof typeof BACKUP_PERFORMANCE_GOALS;
