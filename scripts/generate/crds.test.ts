@@ -109,7 +109,8 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
         .filter(([name, rule]) => rule !== buildImmutabilityRule(name, schema))
         .map(([name]) => `${path}.${name}`),
     );
-    expect(wrong).toEqual([]);
+    // The default timeout that earlier releases stored may be removed.
+    expect(wrong).toEqual(kind === "MySQLOperation" ? [".spec.timeout"] : []);
     const messages = parents.flatMap(([path, schema]) =>
       (schema["x-kubernetes-validations"] ?? [])
         .filter(({ message = "" }) => message.includes("cannot be changed after creation"))

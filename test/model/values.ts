@@ -109,7 +109,7 @@ const VALUES_BY_PATH: readonly (readonly [RegExp, Values])[] = [
   [/\.(electionTimeout|drainDelay|wait|maxLag|delay|settle|interval|over)$/, values(["5s"], ["5", "5ms"])],
   [/(eadline|\.timeout|\.overlap|\.ttl)$/, values(["2h"], ["2", "2s"])],
   [
-    /(\.(expires|for|duration|renewBefore|reuse|lifetime|lockTime)|(passwords|User)\.rotate|archive\.keep)$/,
+    /(\.(expires|for|duration|renewBefore|reuse|lifetime|lockTime|fullEvery)|(passwords|User)\.rotate|archive\.keep)$/,
     values(["40d"], ["40", "4h"]),
   ],
   // Scheduling.

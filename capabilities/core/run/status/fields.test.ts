@@ -88,7 +88,7 @@ test("populates exactly the status fields that the CRD describes", () => {
     archive: {
       intervalMs: 30_000,
       sinceMs: 0,
-      state: { at, bytes: 1, from: at, to: at },
+      state: { at, bytes: 1, from: at, to: at, gtids: "a:1-5" },
       logs: { isNeeded: true, by: ["shop-0"] },
     },
     backups: {
@@ -105,7 +105,7 @@ test("populates exactly the status fields that the CRD describes", () => {
   };
   const approvals = [{ action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada" }];
   const cluster = {
-    ...buildSampleCluster({ services: { binlog: {} } }),
+    ...buildSampleCluster({ services: { binlog: {} }, logs: { binary: { maxSize: "1Gi" } } }),
     status: { ...former, access: { approvals } },
   };
   const status = computeTestClusterStatus(cluster, {
