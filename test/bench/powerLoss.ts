@@ -22,7 +22,7 @@ import { sleep, waitUntil } from "../kit/waits";
 
 const ROOT = join(__dirname, "..", "..");
 const SIZES_GIB = (process.env["GIB"] || "1,10").split(",").map(Number);
-const ROUNDS = readPositiveNumberFromEnv("ROUNDS", 5);
+const ROUNDS = readPositiveNumberFromEnv("ROUNDS", 3);
 const COMMITS_BEFORE_CUT = 200;
 const ROWS_PER_INSERT = 1_000;
 const LIMIT_MS = 600_000;
@@ -184,7 +184,7 @@ function report(clusters: readonly LoadedCluster[]): void {
     formatTextTable(
       ["", "n", "p50", "max"],
       rows.map(({ row, n, p50, max }) => [row, n, p50, max].map(String)),
-    ),
+    ).join("\n"),
   );
   const faults = 2 * ROUNDS * clusters.length;
   // A missing update ends the run. Checksums and elections are checked by `make test-faults`, not here.
