@@ -7,7 +7,7 @@ import type { DatabaseRestoreConfig, RestoreJobConfig } from "../../../api/wire/
 import { buildStagingDatabaseName } from "../../../api/wire/stagingDatabases";
 import type { BackupJobDependencies } from "../physical/backup";
 import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqld } from "../physical/mysqld";
-import { startMysqldOnCopy } from "../physical/inspectData";
+import { startDumpSourceServer } from "../dump/sourceServer";
 import { createByteRateLimiter } from "../physical/rateLimiter";
 import { restorePhysicalBackup, type PhysicalRestoreResult } from "../physical/restore";
 import { resolveRestoreDestination } from "../physical/target";
@@ -67,7 +67,7 @@ export async function stageRestoredDatabases(
   if (loaded) return { ...(loaded.origin ?? restored), manifest: restored.manifest };
   const program = buildJobMysqldConfig(config, dependencies.signal);
   const options = { ...restored.manifest.options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
-  const { server } = await startMysqldOnCopy(program, resolveRestoreDestination(config).datadir, options);
+  const { server } = await startDumpSourceServer(program, resolveRestoreDestination(config).datadir, options);
   try {
     await loadStagedDatabases(server, address, { config, around: dependencies, brought: restored });
   } finally {

@@ -17,13 +17,13 @@ import {
 } from "../physical/backup";
 import { readManifestText } from "../physical/storedBackups";
 import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld } from "../physical/mysqld";
-import { startMysqldOnCopy } from "../physical/inspectData";
 import type { BackupObjectStore } from "../store/store";
 import { dumpAccounts } from "./accounts";
 import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
 import { restoreEventStatuses } from "./events";
 import { compressSchemaScript, verifyDumpSchema, type CompressedSchemaScript } from "./verifySchema";
 import { streamDatabaseDump, type DumpSourceServer } from "./read";
+import { startDumpSourceServer } from "./sourceServer";
 
 /** Takes the backup unless an earlier attempt completed it. A failure leaves nothing behind. */
 export const takeLogicalBackup = (
@@ -88,7 +88,7 @@ async function dumpCopy(
   { program, options }: Pick<ClonedBackupSource, "program" | "options">,
 ): Promise<Contents & Pick<DumpManifest, "gtids">> {
   const serving = { ...options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
-  const { server, gtids } = await startMysqldOnCopy(program, work.data, serving);
+  const { server, gtids } = await startDumpSourceServer(program, work.data, serving);
   try {
     return { gtids, ...(await storeFiles(server, work)) };
   } finally {

@@ -36,7 +36,7 @@ export async function* streamDatabaseDump(
   databases: readonly string[],
   scope: DumpScope = "rows",
 ): AsyncGenerator<Buffer> {
-  const clientConfig: MysqlClientConfig = { socket: server.socket, user: "root", signal, clients };
+  const clientConfig: MysqlClientConfig = { socket: server.socket, ...server.account, signal, clients };
   const client = spawnMysqlClient(clientConfig, "mysqldump", [
     ...[...OPTIONS, ...FLAGS_BY_SCOPE[scope]],
     ...["--databases", "--", ...databases],

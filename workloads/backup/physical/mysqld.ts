@@ -137,6 +137,7 @@ async function prepareKeyring(
 }
 
 export class JobMysqld {
+  readonly account: NonNullable<JobMysqldConfig["account"]>;
   private readonly errorLines: string[] = [];
   /** A pool is needed because the progress of a clone is queried on a second connection. */
   private readonly sessions: Pool;
@@ -150,6 +151,7 @@ export class JobMysqld {
     { signal, account = { user: "root", password: "" } }: JobMysqldConfig,
   ) {
     this.signal = signal;
+    this.account = account;
     this.sessions = createPool({ socketPath: this.socket, ...account, connectionLimit: 3 });
     this.exited = new Promise((resolve) => {
       // Aborting a running process also emits "error", before the process has exited.
