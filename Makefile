@@ -186,6 +186,9 @@ bench-many-users: $(DEPS) ## Measure the time until many MySQLUsers are Ready, a
 bench-applications: $(DEPS) ## Record what MediaWiki and Graphite users see during a failover ## APPLICATION= SETTINGS= FAULT=; SANDBOX=1 connects through a real Service
 	@$(TSX) test/bench/applications/main.ts
 
+bench-rolling-restart: $(DEPS) ## Count the errors of connection pools in rolling restarts (no sandbox) ## N=10 RATE=100 COMMIT= ADDRESSES= DRIVERS= TOPOLOGY= PROXYSQL=
+	@$(TSX) test/bench/rollingRestart/main.ts
+
 bench-migration: $(DEPS) ## Migrate MediaWiki from MySQL 8.0 while pages are being edited (no sandbox)
 	@$(TSX) test/bench/applications/migration.ts
 

@@ -8,6 +8,8 @@ import type { FencedInstance, ClusterIntent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { startAgent } from "./startup";
 import { writeClientOptions } from "./clientOptions";
+import { ReplicaDrain } from "./drain/replicaDrain";
+import { SwitchoverDrain } from "./drain/switchoverDrain";
 import { getPeerHost, readAgentEnv, type AgentEnv } from "./env";
 import { findInstanceFence, stopMysqldWhenFenced } from "./fence/fence";
 import { createFencedAgentApi, createFencedProbes, checkMysqldStopped } from "./fence/fencedMember";
@@ -39,7 +41,12 @@ import { QueryLogWatcher } from "./logs/watch";
 import { createMysqldForTopology, type MysqldWithTopologyFactory } from "./memberTopology";
 import { killMysqldViaSupervisor } from "./mysqld/supervisorClient";
 import { printDecryptedBinlog } from "./mysqld/printLog";
-import { fetchPeerStatus, publishThroughPeer, selectVerificationPeers } from "./peerRequests";
+import {
+  fetchPeerStatus,
+  publishThroughPeer,
+  requestPeerDrain,
+  selectVerificationPeers,
+} from "./peerRequests";
 import { createDataVerifier } from "./verify/job";
 import { sleep } from "./sleep";
 import {
@@ -242,19 +249,33 @@ interface MainDependencies extends MysqldWithTopologyFactory {
   readonly refused?: string;
 }
 
-/** Creates the topology and the components that depend on it. */
-function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readonly metrics: AgentMetrics } {
-  const { env, log, store, intents, peers, certificates, mysql, target, fatal, sha256, refused } = parts;
-  const { holders } = parts;
+/** Creates the components that route clients to the members, and away from them before planned work. */
+function createClientRouting(
+  { env, log, intents, peers, mysql, target, holders }: MainDependencies,
+  topology: Pick<ReplicationTopology, "member" | "canCommit" | "readers">,
+) {
   const { now } = systemClock;
-  const { instance } = env;
-  const self = { instance, pod: env.pod, ip: env.podIp, node: env.node };
+  const self = { instance: env.instance, pod: env.pod, ip: env.podIp, node: env.node };
+  const intent = (): ClusterIntent | undefined => intents.current();
+  const replica = new ReplicaDrain({ self, mysql, target, member: topology.member, intent, now, log });
+  const switchover: SwitchoverDrain = new SwitchoverDrain({
+    topology,
+    target,
+    proxies: holders,
+    requestDrain: (peer, method) => requestPeerDrain(peers, peer, method),
+    hasLongTransactions: () => mysql.findLongTransactions().then(Boolean, () => false),
+    maxLagMs: () => intent()?.maxLagMs ?? Infinity,
+    onChange: () => publications.follow(),
+    now,
+    log,
+  });
+  const routed = { ...topology, readers: () => switchover.readers() };
   const publisher = createEndpointPublisher({
     self,
     target,
     log,
-    topology: { member: () => topology.member(), readers: () => topology.readers() },
-    intent: () => intents.current(),
+    topology: routed,
+    intent,
     now,
     publishViaPeer: (peer, request) => publishThroughPeer(peers, peer, request),
   });
@@ -262,14 +283,30 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     self,
     now,
     holders,
-    intent: () => intents.current(),
+    intent,
     others: () => peers.addresses(),
-    topology: {
-      member: () => topology.member(),
-      canCommit: () => topology.canCommit(),
-      readers: () => topology.readers(),
-    },
+    topology: routed,
     serves: () => canServeReads({ topology, intents, mysql }),
+    acceptsReaders() {
+      const { mayWrite, role } = topology.member();
+      const { offline, readOnly } = mysql.snapshot();
+      return !mayWrite && role !== "unknown" && offline === false && readOnly === true;
+    },
+    plansSwitchover: () => switchover.isPlanned(),
+  });
+  const publications = withProxyNotifications(publisher, proxies);
+  return { publisher, proxies, publications, clientDrain: { replica, switchover } };
+}
+
+/** Creates the topology and the components that depend on it. */
+function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readonly metrics: AgentMetrics } {
+  const { env, log, store, intents, peers, certificates, mysql, target, fatal, sha256, refused } = parts;
+  const { now } = systemClock;
+  const { instance } = env;
+  const { publisher, proxies, publications, clientDrain } = createClientRouting(parts, {
+    member: () => topology.member(),
+    canCommit: () => topology.canCommit(),
+    readers: () => topology.readers(),
   });
   const hostStats = watchHostStats(env.paths.data);
   const about = { instance, version: env.version, sha256, refusedBundle: () => refused };
@@ -286,7 +323,8 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     instance,
     store,
     peers,
-    publications: withProxyNotifications(publisher, proxies),
+    publications,
+    clientDrain,
     drainGraceMs: () => target.drainGraceMs(),
     traffic: metrics.traffic,
     intent: () => intents.current(),
@@ -305,7 +343,16 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
   const onIntent = (intent: ClusterIntent): void => applyIntent(intent, { topology, peers, mysql, log });
   const transferCheck = createSwitchoverCheck({ unfinished: () => mysql.findLongTransactions(), now });
   const others = createAdminHandlers({ ...parts, topology, transferCheck });
-  return { ...view, topology, proxies, onIntent, metrics, transferCheck, ...others };
+  return {
+    ...view,
+    topology,
+    proxies,
+    onIntent,
+    metrics,
+    transferCheck,
+    replicaDrain: clientDrain.replica,
+    ...others,
+  };
 }
 
 /**

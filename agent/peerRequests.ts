@@ -1,4 +1,5 @@
 /** Requests to other agents, apart from the topology's own messages. */
+import { DRAIN_PATH, DRAIN_RESPONSE_SCHEMA, type DrainResponse } from "../api/wire/drain";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import type { PublishEndpointsRequest } from "../api/wire/publish";
 import { parseWireMessageJson } from "../api/wire/schema";
@@ -75,4 +76,23 @@ export async function publishThroughPeer(
   if (reply.status === 204) return { result: "written" };
   if (reply.status === 409) return JSON.parse(reply.body) as EndpointPublishOutcome;
   return { result: "unreachable", reason: `the agent of ${instance} responded with HTTP ${reply.status}` };
+}
+
+const DRAIN_TIMEOUTS_MS = { GET: 1_000, POST: 7_000 };
+
+/** @throws Error if the peer does not respond successfully, as is the case before release 0.4.0. */
+export async function requestPeerDrain(
+  peers: PeerNetwork,
+  instance: string,
+  method: "GET" | "POST",
+): Promise<DrainResponse> {
+  const { status, body } = await peers.request(instance, {
+    method,
+    path: DRAIN_PATH,
+    timeoutMs: DRAIN_TIMEOUTS_MS[method],
+  });
+  const answer = parseWireMessageJson(DRAIN_RESPONSE_SCHEMA, body);
+  if (status !== 200 || typeof answer === "string")
+    throw new Error(`the agent of ${instance} responded with HTTP ${status}`);
+  return answer;
 }

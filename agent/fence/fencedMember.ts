@@ -44,6 +44,8 @@ export function createFencedAgentApi({
     raft: () => ({ status: 503, refused: REASON }),
     transfer: () => ({ accepted: false, reason: REASON }),
     publish: async () => ({ result: "unreachable", reason: REASON }),
+    countConnections: async () => refused,
+    drainConnections: async () => refused,
     recover: async () => refused,
     restore: async () => refused,
     site: async () => refused,

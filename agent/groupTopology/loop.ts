@@ -97,8 +97,9 @@ export class GroupMemberLoop {
   }
 
   /** Leaves the group cleanly. A leader switches over first, unless the whole cluster is stopping. */
-  async shutDown(): Promise<void> {
+  async shutDown(drain?: () => Promise<void>): Promise<void> {
     this.store.set({ isEnding: true });
+    if (this.state.look?.standing === "in" && !this.ports.getDesiredState()?.stopped) await drain?.();
     const { clock, mysqld } = this.ports;
     await Promise.race([
       this.executor.waitUntilIdle(),

@@ -144,7 +144,7 @@ export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport
     ...buildReportFlags(state),
     handsOver:
       (leadership === "ending" && (doing === "hand over" || doing === "leave" || isEnding)) || undefined,
-    serving: standing === "in" && look?.offline === false,
+    serving: standing === "in" && look?.offline === false && !isEnding,
     lagMs: state.lagMs,
     address: state.address,
   };

@@ -15,7 +15,11 @@ import type { ClockPort } from "../ports";
 import type { AgentStateStore } from "../store/store";
 import { EMPTY_MEMBER_HISTORY, recordLeadershipTransition, type MemberHistory } from "../topology/history";
 import type { MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "../topology/member";
-import type { TopologyPublisher, TopologyMetricsRecorder } from "../topology/dependencies";
+import type {
+  TopologyClientDrain,
+  TopologyPublisher,
+  TopologyMetricsRecorder,
+} from "../topology/dependencies";
 import type {
   PeerMessageSender,
   DataSwapReadiness,
@@ -45,6 +49,7 @@ export interface GroupTopologyOptions {
   readonly mysqld: GroupMysqldPort;
   readonly peers: Pick<PeerNetwork, "sendByName" | "recordSender">;
   readonly publications: TopologyPublisher;
+  readonly clientDrain?: TopologyClientDrain;
   readonly traffic: TopologyMetricsRecorder;
   readonly intent: () => ClusterIntent | undefined;
   /** Returns the `host:port` of an instance's mysqld. */
@@ -93,7 +98,13 @@ class GroupTopology implements ReplicationTopology {
   }
 
   start(): Promise<void> {
-    return this.loop.start(() => this.close());
+    return this.loop.start(() => this.shutDown(() => this.drainTerminatingMember()));
+  }
+
+  private async drainTerminatingMember(): Promise<void> {
+    const { clientDrain, intent } = this.options;
+    if (!this.member().mayWrite) await clientDrain?.replica.beforeStop();
+    else if (intent()?.drainDelayMs !== 0) await clientDrain?.switchover.beforeStop();
   }
 
   member(): MemberSummary {
@@ -160,12 +171,14 @@ class GroupTopology implements ReplicationTopology {
   }
 
   selectSwitchoverTarget(to?: string): SwitchoverTargetResult {
+    if (this.options.clientDrain?.switchover.isRunning())
+      return { reason: `${this.options.instance} is already switching over` };
     return selectGroupSwitchoverTarget(this.loop.state, to, this.options.clock.now());
   }
 
   transfer({ to, reason }: { readonly to?: string; readonly reason: string }): void {
-    const { log, publications, clock } = this.options;
-    const successor = this.selectSwitchoverTarget(to);
+    const { log, publications, clock, clientDrain } = this.options;
+    const successor = selectGroupSwitchoverTarget(this.loop.state, to, clock.now());
     if ("reason" in successor) return log.info({ to, reason, why: successor.reason }, "cannot switch over");
     const id = this.loop.state.others.find(({ from }) => getInstanceName(from) === successor.to)?.from;
     log.info({ to: successor.to, reason }, "switching over");
@@ -178,7 +191,11 @@ class GroupTopology implements ReplicationTopology {
             "the switchover failed; this member remains the primary",
           ),
         );
-    clock.after(publications.busyMs(), begin);
+    const schedule = (): void => void clock.after(publications.busyMs(), begin);
+    if (to === undefined || clientDrain === undefined || this.member().leadership !== "open")
+      return schedule();
+    // The group promotes a member without disconnecting its readers.
+    void clientDrain.switchover.run().then((isPrimary) => isPrimary && schedule());
   }
 
   getSwapReadiness(): DataSwapReadiness {
@@ -191,10 +208,14 @@ class GroupTopology implements ReplicationTopology {
   }
 
   close(): void {
+    this.shutDown();
+  }
+
+  private shutDown(drain?: () => Promise<void>): void {
     if (this.loop.state.isEnding) return;
     const { log, exit } = this.options;
     void this.loop
-      .shutDown()
+      .shutDown(drain)
       .catch((error: unknown) =>
         log.warn({ error: getErrorMessage(error) }, "failed to leave the group cleanly"),
       )

@@ -14,6 +14,7 @@ import { replaceFileAtomically } from "../../lib/replaceFile";
 import type { AgentUpdateResponse } from "../../api/wire/agentUpdate";
 import { getCanaryBundlePath } from "../supervisor/protocol";
 import { type AgentLogger } from "../log";
+import { MAX_SWITCHOVER_DRAIN_MS } from "../drain/switchoverDrain";
 import { sleep } from "../sleep";
 import { isSoleVoter } from "../topology/member";
 import type { ReplicationTopology } from "../topology/topology";
@@ -52,7 +53,7 @@ export interface AgentUpgradeHandler {
 export const BUNDLE_CHECK_FLAG = "--check";
 export const BUNDLE_CHECK_OUTPUT = "porpoise-agent";
 const CHECK_TIMEOUT_MS = 15_000;
-const SWITCHOVER_TIMEOUT_MS = 15_000;
+const SWITCHOVER_TIMEOUT_MS = MAX_SWITCHOVER_DRAIN_MS + 10_000;
 /** Allows time for the response to be sent. */
 const EXIT_AFTER_MS = 150;
 

@@ -10,6 +10,7 @@ import { TRANSACTION_SKIP_REQUEST_SCHEMA, WRITER_ROLE_REQUEST_SCHEMA } from "../
 import { SWITCHOVER_REQUEST_SCHEMA } from "../../api/wire/transfer";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
 import { digestActiveCertificate } from "../../api/plan/activeCertificate";
+import type { ReplicaDrain } from "../drain/replicaDrain";
 import { readPrivateMemoryBytes, type HostStats } from "../hostStats";
 import type { AuthCacheWarmerPort } from "../users/logins/authCacheWarmer";
 import type { UpgradeChecker } from "../mysqld/upgradeCheck";
@@ -45,6 +46,7 @@ export interface AgentApiDependencies {
   readonly publisher: EndpointPublisher;
   readonly proxies: Pick<ProxyRouteNotifier, "poll">;
   readonly certificates: Pick<CertificateSource, "current">;
+  readonly replicaDrain: Pick<ReplicaDrain, "countConnections" | "closeConnections">;
   readonly recovery: QuorumRecoveryHandler;
   readonly renewal: AgentUpgradeHandler;
   readonly restoring: InPlaceRestoreHandler;
@@ -78,6 +80,7 @@ export function collectMemberStatus(
     AgentApiDependencies,
     | "onIntent"
     | "proxies"
+    | "replicaDrain"
     | "recovery"
     | "renewal"
     | "restoring"
@@ -132,6 +135,8 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
       topology.transfer({ to: target.to, reason });
       return { accepted: true, term: topology.member().epoch, loses };
     },
+    countConnections: () => dependencies.replicaDrain.countConnections().catch(toConflictResponse),
+    drainConnections: () => dependencies.replicaDrain.closeConnections().catch(toConflictResponse),
     membersPort: () => dependencies.mysql.snapshot().membersPort,
     raft: (body, caller) => topology.receiveMessage(body, caller),
     publish: (request) => publisher.writeForPeer(request),
@@ -218,7 +223,7 @@ export function createHealthEndpoints(
     ready: () => topology.isReady(),
     primary: () => topology.canCommit(),
     replica: () => canServeReads(dependencies),
-    route: (after, holder) => dependencies.proxies.poll(after, { holder }),
+    route: (after, holder, isPreparing) => dependencies.proxies.poll(after, { holder, isPreparing }),
     status: () => redactMemberStatus(collectMemberStatus(dependencies)),
     metrics: () => metrics.text(),
     metricsType: metrics.contentType,

@@ -6,6 +6,7 @@ import type { IncomingMessage } from "node:http";
 import express, { type Express, type NextFunction, type Request, type Response } from "express";
 import type { AccountsInspection } from "../../api/wire/accountsInspection";
 import type { AccountsReport } from "../../api/wire/accountsReport";
+import { DRAIN_PATH, type DrainResponse } from "../../api/wire/drain";
 import type { PasswordsResponse } from "../../api/wire/passwords";
 import type { IntentResponse } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -49,6 +50,8 @@ export interface AgentApi {
   /** Returns the generation of the current intent. */
   generation(): number;
   transfer(body: unknown): TransferResult | Promise<TransferResult>;
+  countConnections(): Promise<DrainResponse | ErrorResponse>;
+  drainConnections(): Promise<DrainResponse | ErrorResponse>;
   /** Handles a message from a peer. Returns undefined if it was accepted. */
   raft(body: unknown, caller: PeerMessageSender): PeerMessageRejection | undefined;
   /** Runs one step of a switchover between a source cluster and its standby, or skips a transaction. */
@@ -84,7 +87,7 @@ export interface AgentHealthEndpoints {
    * Long-polls for the route: resolves when its tag differs from `after`, or after a timeout. `holder` is the
    * name of a proxy that can pause its clients (publish/pauseProxies.ts).
    */
-  route(after?: string, holder?: string): Promise<AgentRoute>;
+  route(after?: string, holder?: string, isPreparing?: boolean): Promise<AgentRoute>;
   status(): MemberStatus;
   metrics(): Promise<string>;
   readonly metricsType: string;
@@ -161,6 +164,8 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
     if (typeof answer === "string") response.status(400).json({ reason: answer });
     else response.status(answer.accepted ? 200 : 409).json(answer);
   });
+  app.get(DRAIN_PATH, async (_request, response) => send(response, await api.countConnections()));
+  app.post(DRAIN_PATH, async (_request, response) => send(response, await api.drainConnections()));
   app.post("/v1/site", async (request, response) => send(response, await api.site(request.body)));
   app.post("/v1/skip", async (request, response) => send(response, await api.site(request.body, "skip")));
   app.post("/v1/recover", async (request, response) => send(response, await api.recover(request.body)));
@@ -224,7 +229,7 @@ export function createAgentHealthApp(probes: AgentHealthEndpoints): Express {
     const [after, holder] = [request.query["after"], request.query["holds"]].map((value) =>
       typeof value === "string" ? value : undefined,
     );
-    response.json(await probes.route(after, holder));
+    response.json(await probes.route(after, holder, request.query["preparing"] === "1"));
   });
   app.get("/metrics", async (_request, response) => {
     response.type(probes.metricsType).send(await probes.metrics());

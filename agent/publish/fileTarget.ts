@@ -30,6 +30,7 @@ export async function createFilePublishTarget(
     slices: createFileSliceStore(directory),
     secondAddress: () => Promise.resolve(undefined),
     drainGraceMs: () => Promise.resolve(0),
+    deletionGraceMs: () => Promise.resolve(Infinity),
     setRole: (role) => writeJsonFile(path.join(directory, `role-${instance}.json`), { instance, role }),
     async recordEvent(event) {
       const line = JSON.stringify({ at: new Date().toISOString(), instance, ...event });

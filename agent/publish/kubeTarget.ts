@@ -15,7 +15,7 @@ import type { HttpsResponse } from "../../lib/httpRequest";
 import { createHttpsClient, type HttpsClient, type HttpsRequestOptions } from "../httpsClient";
 import type { KubernetesEventText } from "../topology/dependencies";
 import { withTimeout } from "../timeout";
-import { getEvictionGraceMs, type AgentPodFields } from "./storedPod";
+import { getDeletionGraceMs, getEvictionGraceMs, type AgentPodFields } from "./storedPod";
 import type { EndpointPublishTarget } from "./target";
 import type { PublishedServiceName, EndpointSliceStore } from "./conditionalWrite";
 import { ServiceAccountCredentials } from "./credentials";
@@ -97,12 +97,20 @@ class KubeTarget implements EndpointPublishTarget {
   }
 
   drainGraceMs(): Promise<number | undefined> {
+    return this.readGraceMs(getEvictionGraceMs);
+  }
+
+  deletionGraceMs(): Promise<number | undefined> {
+    return this.readGraceMs(getDeletionGraceMs);
+  }
+
+  private readGraceMs(select: (pod: AgentPodFields) => number): Promise<number | undefined> {
     const reading = withTimeout(
       this.readPod(this.options.pod),
       SHUTDOWN_REQUEST_TIMEOUT_MS,
       () => new Error("the API server did not respond"),
     );
-    return reading.then(getEvictionGraceMs, () => undefined);
+    return reading.then(select, () => undefined);
   }
 
   /** Returns an empty object if the pod does not exist. */

@@ -15,9 +15,11 @@ interface ProxyState {
   /** Time of the last poll, in monotonic milliseconds. */
   readonly askedAt: number;
   /** The last route sent to the proxy. */
-  readonly told?: Pick<AgentRoute, "tag" | "leads">;
+  readonly told?: Pick<AgentRoute, "tag" | "leads" | "plansSwitchover">;
   /** True if the proxy may still be sending writes to this member. */
   readonly isOpen: boolean;
+  /** True if the proxy knows of the planned switchover and needs no more time. */
+  readonly isPrepared: boolean;
 }
 
 export class ProxyPauseTracker {
@@ -27,7 +29,7 @@ export class ProxyPauseTracker {
   /** `now` returns monotonic milliseconds. */
   constructor(private readonly now: () => number) {}
 
-  recordPoll(name: string, after: string | undefined): void {
+  recordPoll(name: string, after: string | undefined, isPreparing = false): void {
     this.removeExpired();
     if (!this.proxies.has(name) && this.proxies.size >= MAX_PROXIES) return;
     const { told, isOpen = true } = this.proxies.get(name) ?? {};
@@ -35,14 +37,20 @@ export class ProxyPauseTracker {
     this.proxies.set(name, {
       askedAt: this.now(),
       isOpen: hasApplied ? told.leads : isOpen,
+      isPrepared: hasApplied && told.plansSwitchover === true && !isPreparing,
       ...(told && { told }),
     });
     for (const check of this.waiting) check();
   }
 
-  recordResponse(name: string, { tag, leads }: AgentRoute): void {
+  recordResponse(name: string, { tag, leads, plansSwitchover }: AgentRoute): void {
     const proxy = this.proxies.get(name);
-    if (proxy) this.proxies.set(name, { ...proxy, told: { tag, leads } });
+    if (proxy) this.proxies.set(name, { ...proxy, told: { tag, leads, plansSwitchover } });
+  }
+
+  arePrepared(): boolean {
+    this.removeExpired();
+    return [...this.proxies.values()].every(({ isPrepared }) => isPrepared);
   }
 
   private removeExpired(): void {

@@ -14,7 +14,14 @@ const reader = (instance: string, lagMs = 0): ReadEndpointCandidate => ({
   ip: `10.0.0.${Number(instance.at(-1)) + 1}`,
 });
 
-let state: { now: number; leads: boolean; serves: boolean; epoch: number; isEnding: boolean };
+let state: {
+  now: number;
+  leads: boolean;
+  serves: boolean;
+  epoch: number;
+  isEnding: boolean;
+  isOnline?: boolean;
+};
 let proxies: ProxyRouteNotifier;
 
 beforeEach(() => {
@@ -36,6 +43,7 @@ beforeEach(() => {
     },
     intent: () => intent as unknown as ClusterIntent,
     serves: () => state.serves,
+    acceptsReaders: () => state.isOnline === true,
     others: () => ["10.0.0.3", "10.0.0.2"],
     now: () => state.now,
   });
@@ -84,4 +92,12 @@ test("a terminating member reports that it no longer serves reads", async () => 
 test("a route poll resolves after a timeout, so that proxies can detect an unresponsive agent", async () => {
   const { tag } = await proxies.poll(undefined);
   expect((await proxies.poll(tag, { holdMs: 1 })).tag).toBe(tag);
+});
+
+test("a replica whose mysqld stays online keeps its readers while it repoints, but not for longer", async () => {
+  await proxies.poll(undefined);
+  changeState({ serves: false, isOnline: true, now: 500 });
+  expect((await proxies.poll(undefined)).serves).toBe(true);
+  changeState({ now: 2_000 });
+  expect((await proxies.poll(undefined)).serves).toBe(false);
 });

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { computeProxyPoolSize } from "../../api/plan/proxyPool";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { PublishedEndpoint } from "../../api/wire/publish";
-import { ROUTE_LONG_POLL_MS, type AgentRoute } from "../../api/wire/route";
+import { ROUTE_LONG_POLL_MS, type AgentRoute, type BackendAddress } from "../../api/wire/route";
 import type { TopologyPublisher } from "../topology/dependencies";
 import type { ReplicationTopology } from "../topology/topology";
 import type { ProxyPauseTracker } from "./pauseProxies";
@@ -18,6 +18,9 @@ export interface ProxyRouteNotifierOptions {
   readonly intent: () => ClusterIntent | undefined;
   /** True if clients may read from this member: it is replicating and within the lag limit. */
   readonly serves: () => boolean;
+  /** True if mysqld is a replica that accepts clients, whether or not it is replicating. */
+  readonly acceptsReaders?: () => boolean;
+  readonly plansSwitchover?: () => boolean;
   /** Returns the addresses of the other agents. */
   readonly others: () => readonly string[];
   /** Monotonic ms. */
@@ -28,6 +31,8 @@ export interface ProxyRouteNotifierOptions {
 export interface RoutePollOptions {
   /** The name of a proxy that can pause its clients (pauseProxies.ts). */
   readonly holder?: string | undefined;
+  /** The proxy needs more time before the planned switchover. */
+  readonly isPreparing?: boolean;
   readonly holdMs?: number;
 }
 
@@ -36,11 +41,17 @@ export interface RoutePollOptions {
  */
 const SETTLE_MS = 1_000;
 
+/** A replica that repoints is not replicating for a moment, when it may be the only reader. */
+const REPOINT_GRACE_MS = 1_500;
+/** A proxy can report that it is prepared only with its next poll. */
+const PREPARING_POLL_MS = 100;
+
 const computeTag = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
 
 export class ProxyRouteNotifier {
   /** The term in which this member is writable, and since when. */
   private opened: { readonly term: number; readonly at: number } | undefined;
+  private servedAt = -Infinity;
   private readonly waiting = new Set<(route: AgentRoute) => void>();
   private last: { readonly text: string; readonly tag: string } | undefined;
 
@@ -63,11 +74,15 @@ export class ProxyRouteNotifier {
    */
   async poll(
     after: string | undefined,
-    { holder, holdMs = ROUTE_LONG_POLL_MS }: RoutePollOptions = {},
+    {
+      holder,
+      isPreparing,
+      holdMs = isPreparing ? PREPARING_POLL_MS : ROUTE_LONG_POLL_MS,
+    }: RoutePollOptions = {},
   ): Promise<AgentRoute> {
     const { holders } = this.options;
     if (holder === undefined || !holders) return this.waitForChange(after, holdMs);
-    holders.recordPoll(holder, after);
+    holders.recordPoll(holder, after, isPreparing);
     const route = await this.waitForChange(after, holdMs);
     holders.recordResponse(holder, route);
     return route;
@@ -89,10 +104,12 @@ export class ProxyRouteNotifier {
   }
 
   private buildRoute(): AgentRoute {
-    const { topology, self, serves, others } = this.options;
-    const { clusterId, formerClusterIds, epoch: term, isEnding } = topology.member();
+    const { topology, self, others, plansSwitchover } = this.options;
+    const { clusterId, formerClusterIds, epoch: term, isEnding, handsOver } = topology.member();
     const leads = topology.canCommit();
-    const readers = leads ? this.readers() : undefined;
+    // While the replicas repoint, proxies keep their previous list.
+    const readers = leads && handsOver !== true ? this.readers() : undefined;
+    const draining = readers ? this.listDrainingReaders() : [];
     const intent = this.options.intent();
     const poolSize = intent && computeProxyPoolSize(intent);
     const fields = {
@@ -101,15 +118,29 @@ export class ProxyRouteNotifier {
       formerClusterIds,
       term,
       leads,
-      serves: !isEnding && serves(),
+      serves: !isEnding && this.servesReads(),
       ip: self.ip,
       ...(readers && { readers }),
+      ...(draining.length > 0 && { draining }),
+      ...(plansSwitchover?.() === true && { plansSwitchover: true }),
       ...(poolSize !== undefined && { poolSize }),
       others: [...others()].sort(),
     };
     const text = JSON.stringify(fields);
     if (this.last?.text !== text) this.last = { text, tag: computeTag(text) };
     return { tag: this.last.tag, ...fields };
+  }
+
+  private servesReads(): boolean {
+    const { serves, acceptsReaders, now } = this.options;
+    if (!serves()) return now() - this.servedAt < REPOINT_GRACE_MS && acceptsReaders?.() === true;
+    this.servedAt = now();
+    return true;
+  }
+
+  private listDrainingReaders(): BackendAddress[] {
+    const stopped = this.options.topology.readers().filter(({ serving, ip }) => !serving && ip !== "");
+    return stopped.map(({ instance, ip }) => ({ instance, ip }));
   }
 
   /** Returns the members behind `<cluster>-replicas`. */

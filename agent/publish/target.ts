@@ -17,6 +17,8 @@ export interface EndpointPublishTarget {
    * throws.
    */
   drainGraceMs(): Promise<number | undefined>;
+  /** Like `drainGraceMs`, but for any deletion of the pod. */
+  deletionGraceMs(): Promise<number | undefined>;
   /** Sets this pod's role label; "unknown" removes it. @throws on failure. */
   setRole(role: MemberRole): Promise<void>;
   /** `id` (a-z and 0-9) identifies the event, so that a retry does not duplicate it. @throws on failure. */

@@ -20,6 +20,8 @@ export interface DrainDelayDependencies {
   readonly getConfiguredDelayMs: () => number | undefined;
   /** Checks that this member is the open primary and that another member could take over. */
   readonly canSwitchOver: () => boolean;
+  /** Prepares the clients for the switchover. Never rejects. */
+  readonly drainClients?: () => Promise<void>;
   /** Starts the member's shutdown. */
   readonly shutDown: () => void;
   readonly clock: Pick<ClockPort, "now" | "after">;
@@ -37,7 +39,8 @@ export class NodeDrainDelay {
   async onPodTerminating(): Promise<void> {
     if (this.isWaiting) return;
     this.isWaiting = true;
-    if (this.ports.getConfiguredDelayMs() !== 0 && this.ports.canSwitchOver()) await this.waitForDelay();
+    const mayWait = this.ports.getConfiguredDelayMs() !== 0 && this.ports.canSwitchOver();
+    if (mayWait && (await this.waitForDelay())) await this.ports.drainClients?.();
     this.shutDown();
   }
 
@@ -45,14 +48,15 @@ export class NodeDrainDelay {
     if (this.isWaiting && !this.ports.canSwitchOver()) this.shutDown();
   }
 
-  private async waitForDelay(): Promise<void> {
+  /** Returns false if the grace period is unknown or the shutdown has already started. */
+  private async waitForDelay(): Promise<boolean> {
     const { graceMs, getConfiguredDelayMs: askedMs, clock, log } = this.ports;
     const began = clock.now();
-    let grace = (await graceMs()) ?? 0;
-    while (this.isWaiting) {
+    let grace = await graceMs();
+    while (this.isWaiting && grace !== undefined) {
       const ms = Math.min(askedMs() ?? DEFAULT_DELAY_MS, grace - MYSQLD_STOP_RESERVE_MS);
       const leftMs = began + ms - clock.now();
-      if (leftMs <= 0) return;
+      if (leftMs <= 0) return true;
       if (this.ms === undefined)
         log.info(
           { ms },
@@ -62,6 +66,7 @@ export class NodeDrainDelay {
       await new Promise<void>((done) => clock.after(Math.min(leftMs, POLL_INTERVAL_MS), done));
       if (leftMs > POLL_INTERVAL_MS) grace = (await graceMs()) ?? grace;
     }
+    return false;
   }
 
   private shutDown(): void {

@@ -21,7 +21,11 @@ import { createRaftRunner, type RaftRunner } from "../runner";
 import type { AgentStateStore } from "../store/store";
 import type { MemberHistory } from "../topology/history";
 import type { MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "../topology/member";
-import type { TopologyPublisher, TopologyMetricsRecorder } from "../topology/dependencies";
+import type {
+  TopologyClientDrain,
+  TopologyPublisher,
+  TopologyMetricsRecorder,
+} from "../topology/dependencies";
 import type {
   PeerMessageSender,
   DataSwapReadiness,
@@ -53,6 +57,7 @@ export interface RaftTopologyOptions {
   readonly peers: Pick<PeerNetwork, "send" | "sendByName" | "recordSender" | "learnAddresses">;
   readonly publications: TopologyPublisher;
   readonly drainGraceMs: DrainDelayDependencies["graceMs"];
+  readonly clientDrain?: TopologyClientDrain;
   readonly traffic: TopologyMetricsRecorder;
   /** Returns the latest intent from the controller. */
   readonly intent: () => ClusterIntent | undefined;
@@ -80,6 +85,8 @@ class RaftTopology implements ReplicationTopology {
   private readonly gate = createPrimaryGate();
   private readonly runner: RaftRunner;
   private readonly drainDelay: NodeDrainDelay;
+  /** The pod began to terminate while this member was a replica. */
+  private drainsBeforeExit = false;
   private catchUp = NO_CATCH_UP_THROTTLE;
 
   constructor(private readonly options: RaftTopologyOptions) {
@@ -88,6 +95,7 @@ class RaftTopology implements ReplicationTopology {
       graceMs: options.drainGraceMs,
       getConfiguredDelayMs: () => options.intent()?.drainDelayMs,
       canSwitchOver: () => isReplaceablePrimary(this.runner.snapshot()),
+      drainClients: () => this.drainTerminatingPrimary(),
       shutDown: () => this.close(),
       clock,
       log: options.log,
@@ -97,6 +105,11 @@ class RaftTopology implements ReplicationTopology {
       ...options,
       core: { step, getNextTimerDeadline },
       gate: this.gate,
+      // By now the core reports to the leader that this member no longer serves.
+      exit: async (clean) => {
+        if (clean && this.drainsBeforeExit) await options.clientDrain?.replica.beforeStop();
+        await options.exit(clean);
+      },
       peers: {
         send: (to, message) => peers.send(to, message, getMessageCoalescingKey(message)),
         sendByName: (to, message) => peers.sendByName(to, message, getMessageCoalescingKey(message)),
@@ -124,12 +137,24 @@ class RaftTopology implements ReplicationTopology {
 
   async start(): Promise<void> {
     const { mysql } = this.options;
-    mysql.listen((event) =>
-      event.type === "shutdown" ? void this.drainDelay.onPodTerminating() : this.runner.post(event),
-    );
+    mysql.listen((event) => (event.type === "shutdown" ? this.onPodTerminating() : this.runner.post(event)));
     // This must be the core's first event. Until then the core assumes that mysqld is down, and a heartbeat
     // would make a previous leader truncate the binary log of a running mysqld.
     this.runner.post({ type: "started", ...(await mysql.inspect()) });
+  }
+
+  private onPodTerminating(): void {
+    const { mayWrite, writers } = this.member();
+    this.drainsBeforeExit = !mayWrite && writers.length > 0;
+    void this.drainDelay.onPodTerminating();
+  }
+
+  private async drainTerminatingPrimary(): Promise<void> {
+    const target = selectRaftSwitchoverTarget(this.runner.snapshot(), undefined, this.options.clock.now());
+    if ("reason" in target) return;
+    const to = await this.options.clientDrain?.switchover.beforeStop(target.to);
+    // A shutdown alone might choose a member that still has readers.
+    if (to !== undefined) this.runner.post({ type: "transfer", to, reason: "the pod is shutting down" });
   }
 
   member(): MemberSummary {
@@ -191,11 +216,16 @@ class RaftTopology implements ReplicationTopology {
   }
 
   selectSwitchoverTarget(to?: string): SwitchoverTargetResult {
+    if (this.options.clientDrain?.switchover.isRunning())
+      return { reason: `${this.options.instance} is already switching over` };
     return selectRaftSwitchoverTarget(this.runner.snapshot(), to, this.options.clock.now());
   }
 
   transfer({ to, reason }: { readonly to?: string; readonly reason: string }): void {
-    this.runner.post({ type: "transfer", to, reason });
+    const { clientDrain } = this.options;
+    const begin = (): void => this.runner.post({ type: "transfer", to, reason });
+    if (to === undefined || clientDrain === undefined) return begin();
+    void clientDrain.switchover.run(to).then((isPrimary) => isPrimary && begin());
   }
 
   getSwapReadiness(): DataSwapReadiness {

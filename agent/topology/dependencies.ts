@@ -35,3 +35,13 @@ export interface TopologyMetricsRecorder {
   /** Records a finished mysqld action. */
   verb(name: string, result: "ok" | "failed", seconds: number): void;
 }
+
+/** Moves clients away before planned work. agent/drain/ implements and documents it. No method rejects. */
+export interface TopologyClientDrain {
+  readonly replica: { beforeStop(): Promise<void> };
+  readonly switchover: {
+    isRunning(): boolean;
+    run(closing?: string): Promise<boolean>;
+    beforeStop(closing?: string): Promise<string | undefined>;
+  };
+}

@@ -81,7 +81,10 @@ export interface ReplicationTopology {
   receiveMessage(body: unknown, caller: PeerMessageSender): PeerMessageRejection | undefined;
   /** Selects the member that can take over without a long interruption: `to`, or by default the best one. */
   selectSwitchoverTarget(to?: string): SwitchoverTargetResult;
-  /** Starts a switchover once the Services can be updated without delay. `member()` shows the progress. */
+  /**
+   * Starts a switchover once the Services can be updated without delay. `member()` shows the progress. Clients
+   * are drained first, except in a request without a target, which comes from an agent that is about to exit.
+   */
   transfer(request: { readonly to?: string; readonly reason: string }): void;
   getSwapReadiness(): DataSwapReadiness;
   /** Switches over if possible, stops mysqld and exits the agent. */

@@ -10,6 +10,7 @@
  *   GET  /v1/gone/9.7  Lists features in use that the given series has removed (upgradeCheck.ts).
  *   POST /v1/transfer  Starts a switchover, or returns why it cannot (transfer.ts).
  *   POST /v1/recover   Plans or executes a quorum recovery (recovery.ts).
+ *   POST /v1/drain     Closes a switchover target's idle client connections. GET counts them (drain.ts).
  *   POST /v1/verify    Compares the members' data, using POST /v1/checksum (verification.ts).
  *   POST /v1/site      Moves the writer role between two clusters (site.ts).
  *   POST /v1/skip      Skips or replaces the transaction that has stopped a migration (site.ts).

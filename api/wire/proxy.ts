@@ -110,3 +110,6 @@ export interface ProxysqlSidecarConfig extends CommonSidecarConfig {
 }
 
 export type ProxySidecarConfig = HaproxySidecarConfig | ProxysqlSidecarConfig;
+
+/** The ProxySQL query rule that matches statements which need the connection of an earlier insert. */
+export const INSERT_ID_RULE_ID = 1;

@@ -12,6 +12,8 @@ export interface ProxyDriver {
    * effect.
    */
   readonly holds?: true;
+  /** Returns true while the planned switchover should wait for this proxy. */
+  isPreparingSwitchover?(): boolean;
   /** Returns true if the proxy responds and has what it needs to accept clients. */
   isUp(): boolean;
   /** Closes client connections gradually. Never throws. */

@@ -9,7 +9,12 @@ import type { ProxySidecarConfig } from "../../api/wire/proxy";
 import { AgentRouteWatcher } from "./routeWatcher";
 import { createHaproxyDriver } from "./haproxy/driver";
 import { createProxysqlDriver } from "./proxysql/driver";
-import { applyAgentRoute, createRoutingState, selectProxyBackends } from "./routingState";
+import {
+  applyAgentRoute,
+  createRoutingState,
+  selectBackendContext,
+  selectProxyBackends,
+} from "./routingState";
 
 function log(message: string, about: object = {}): void {
   console.log(JSON.stringify({ time: new Date().toISOString(), level: "info", message, ...about }));
@@ -31,6 +36,7 @@ function main([file]: readonly string[]): void {
     config,
     log,
     ...(driver.holds && { holder: randomUUID() }),
+    isPreparing: () => driver.isPreparingSwitchover?.() === true,
     onRoute(route) {
       const before = state;
       state = applyAgentRoute(state, route);
@@ -41,7 +47,9 @@ function main([file]: readonly string[]): void {
           ...leader,
         });
       // Leave the proxy unchanged until a leader reports, because the sidecar may have started after it.
-      return leader === undefined ? undefined : driver.setBackends(selectProxyBackends(state), state);
+      return leader === undefined
+        ? undefined
+        : driver.setBackends(selectProxyBackends(state), selectBackendContext(state));
     },
   });
   // Any earlier, reads would be rejected and writes would go where a previous run of the sidecar sent them.

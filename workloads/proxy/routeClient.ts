@@ -48,6 +48,8 @@ export interface RouteRequest {
   readonly last: ReadonlyMap<string, AgentRoute>;
   /** The proxy's ID, if it can pause its clients. A switchover then waits until it has done so. */
   readonly holder?: string;
+  /** Asks the leader to delay its planned switchover. */
+  readonly isPreparing?: boolean;
 }
 
 /**
@@ -64,20 +66,22 @@ const INSTANCE_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const isAddress = (ip: string): boolean => isIP(ip) !== 0 && !ip.includes("%");
 
 /** Names and addresses arrive over plain HTTP and become part of the proxy's admin commands. */
-function hasValidMembers({ instance, ip, leads, readers = [], others }: AgentRoute): boolean {
+function hasValidMembers({ instance, ip, leads, readers = [], draining = [], others }: AgentRoute): boolean {
   return (
     INSTANCE_NAME.test(instance) &&
     // A fenced member reports no address.
     (isAddress(ip) || (ip === "" && !leads)) &&
-    readers.every((reader) => INSTANCE_NAME.test(reader.instance) && isAddress(reader.ip)) &&
+    [...readers, ...draining].every(
+      (reader) => INSTANCE_NAME.test(reader.instance) && isAddress(reader.ip),
+    ) &&
     others.every(isAddress)
   );
 }
 
-async function fetchRoute({ address, port, last, holder }: RouteRequest): Promise<AgentRoute> {
+async function fetchRoute({ address, port, last, holder, isPreparing }: RouteRequest): Promise<AgentRoute> {
   const { tag = "" } = last.get(address) ?? {};
   if (tag !== LEGACY_TAG) {
-    const holds = holder === undefined ? "" : `&holds=${holder}`;
+    const holds = holder === undefined ? "" : `&holds=${holder}${isPreparing ? "&preparing=1" : ""}`;
     const { status, text } = await httpGet(address, port, `${ROUTE_PATH}?after=${tag}${holds}`);
     if (status === 200) {
       const route = parseWireMessageJson(AGENT_ROUTE_SCHEMA, text);

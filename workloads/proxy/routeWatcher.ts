@@ -22,6 +22,7 @@ export interface RouteWatcherDependencies {
   readonly onRoute: (route: AgentRoute) => void | Promise<void>;
   /** The proxy's ID, if it can pause its clients. */
   readonly holder?: string;
+  readonly isPreparing?: () => boolean;
   readonly log: (message: string, about?: object) => void;
 }
 
@@ -62,6 +63,7 @@ export class AgentRouteWatcher {
           address,
           port: config.healthPort,
           last,
+          isPreparing: last.get(address)?.plansSwitchover === true && this.ports.isPreparing?.(),
           ...(holder && { holder }),
         });
         retries = 0;

@@ -17,12 +17,19 @@ export interface ProxyRoutingState {
    * Members that report that they are not serving. They get no reads, even if the leader still lists them.
    */
   readonly closed: readonly string[];
+  /** Former readers that still respond. */
+  readonly draining?: readonly BackendAddress[];
+  /** The primary is about to switch over. */
+  readonly plansSwitchover?: boolean;
   /** The number of connections that a pooling proxy may use, for each instance that has reported one. */
   readonly poolSizes: ReadonlyMap<string, number>;
 }
 
 /** What a driver needs to know in addition to the backends. */
-export type BackendContext = Pick<ProxyRoutingState, "clusterId" | "term" | "poolSizes">;
+export type BackendContext = Pick<
+  ProxyRoutingState,
+  "clusterId" | "term" | "poolSizes" | "draining" | "plansSwitchover"
+>;
 
 export const createRoutingState = (clusterId: string): ProxyRoutingState => ({
   clusterId,
@@ -60,14 +67,21 @@ function resolveClusterId(
 
 function updateLeader(
   state: ProxyRoutingState,
-  { instance, ip, term, leads, readers = state.readers }: AgentRoute,
+  { instance, ip, term, leads, readers, draining, plansSwitchover }: AgentRoute,
 ): ProxyRoutingState {
   const isSame = state.leader?.instance === instance;
   if (term < state.term) return state;
   if (!leads) return isSame ? { ...state, isOpen: false } : state;
   // A term cannot have two leaders, so the first report wins.
   if (term === state.term && !isSame) return state;
-  return { ...state, term, leader: { instance, ip }, isOpen: true, readers };
+  return {
+    ...state,
+    term,
+    leader: { instance, ip },
+    isOpen: true,
+    plansSwitchover,
+    ...(readers && { readers, draining }),
+  };
 }
 
 export type DesiredBackends = Readonly<Record<ProxyBackendName, readonly BackendAddress[]>>;
@@ -80,4 +94,13 @@ export const selectProxyBackends = ({
 }: ProxyRoutingState): DesiredBackends => ({
   write: leader && isOpen ? [leader] : [],
   read: readers.filter(({ instance }) => !closed.includes(instance)),
+});
+
+/** A reader's own report that it no longer serves arrives before the leader's. */
+export const selectBackendContext = (state: ProxyRoutingState): BackendContext => ({
+  ...state,
+  draining: [
+    ...(state.draining ?? []),
+    ...state.readers.filter(({ instance }) => state.closed.includes(instance)),
+  ],
 });

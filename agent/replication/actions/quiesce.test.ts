@@ -20,9 +20,10 @@ function context(
     openSessions: () => Promise.resolve(),
     quiesced: false,
     limits: { readOnlyMs: 1_000 },
-    options: { secrets: () => Promise.resolve(secrets) },
+    options: { secrets: () => Promise.resolve(secrets), log: () => undefined },
     session: () => ({
-      batch: () => {
+      batch: ([first = ""]: readonly string[]) => {
+        if (first.includes("performance_schema")) return Promise.resolve([]); // It is turned off.
         const error = late.shift();
         return error ? Promise.reject(error) : Promise.resolve([[{ offline: 1 }], []]);
       },

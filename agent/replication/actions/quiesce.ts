@@ -2,13 +2,20 @@
  * Quiesces the primary before a switchover. Afterwards no client is connected, no commit is waiting, and the
  * executed set cannot grow.
  */
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { closeSessionsWhenIdle } from "../../mysqld/idleSessions";
 import { sleep } from "../../sleep";
 import { stripGtidWhitespace, type MysqldServer } from "../../mysqld/server";
 import { PERSISTENT_SESSIONS_BY_ROLE } from "../../mysqld/ownConnections";
 import { parseProcesslistRow, countSessionsWaitingForAcks } from "../../mysqld/processlist";
 import { getMysqlErrorNumber, ER_LOCK_WAIT_TIMEOUT, QueryTimeoutError } from "../../mysqld/session";
 import type { MysqldActionHandler, MysqldActionContext } from "./context";
-import { filterClientSessions, closeMysqldToClients, isSessionNotKilled } from "../../mysqld/gate";
+import {
+  filterClientSessions,
+  closeMysqldToClients,
+  isSessionNotKilled,
+  readAgentUsernames,
+} from "../../mysqld/gate";
 import { stopRemoteChannelForSwitchover } from "./remoteCluster";
 
 const POLL_MS = 10;
@@ -18,8 +25,10 @@ const POLL_MS = 10;
  * resumes at its next start.
  */
 const MAX_ROLLBACK_WAIT_MS = 2_000;
-/** The time that running statements get to finish after the proxies have paused their clients. */
-const STATEMENT_GRACE_MS = 300;
+/** The time that running statements and transactions get to finish. */
+const DRAIN_TIMEOUT_MS = 300;
+/** Clients whose connections have closed are already waiting, so one that is never idle gets only this long. */
+const DRAIN_STALL_MS = 50;
 
 export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) => {
   const { server, term } = context;
@@ -42,26 +51,27 @@ export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) =>
   }
 };
 
-/**
- * With proxies pausing their clients, this avoids interrupting those that are idle or in a short statement.
- */
+/** Pauses the proxies, and closes connections while they are idle. @throws only the error of `check` */
 export async function waitForRunningStatements({
   server,
   check,
 }: Pick<MysqldActionContext, "server" | "check">): Promise<void> {
-  const isHeld = await server.options.holdClients?.();
-  check();
-  if (isHeld !== true) return;
-  for (
-    const endAt = performance.now() + STATEMENT_GRACE_MS;
-    performance.now() < endAt;
-    await sleep(POLL_MS)
-  ) {
-    const list = await server.processlist("quiesce", server.limits.readOnlyMs);
-    const clients = await filterClientSessions(server, list);
+  const isPaused = (await server.options.holdClients?.()) === true;
+  const limits = { limitMs: DRAIN_TIMEOUT_MS, stallMs: isPaused ? DRAIN_TIMEOUT_MS : DRAIN_STALL_MS };
+  const batch = async (statements: readonly string[]) => {
     check();
-    if (clients.every(({ command }) => command === "Sleep")) return;
+    return server.session("quiesce").batch(statements, server.limits.readOnlyMs);
+  };
+  try {
+    const result = await closeSessionsWhenIdle({ batch, ownUsers: await readAgentUsernames(server) }, limits);
+    server.options.log("drained the primary's client connections", result);
+  } catch (error) {
+    check();
+    server.options.log("failed to drain client connections", { error: getErrorMessage(error) });
+    // Without the Performance Schema, the proxies' last statements still get their time.
+    for (let ms = 0; isPaused && ms < DRAIN_TIMEOUT_MS; ms += POLL_MS) await sleep(POLL_MS).then(check);
   }
+  check();
 }
 
 /** Whether only killed sessions remain, and no commit is waiting for an acknowledgement. */

@@ -24,6 +24,12 @@ const TABLES = `
     backend INT NOT NULL DEFAULT 1, PRIMARY KEY (username, backend));
   CREATE TABLE global_variables (variable_name VARCHAR PRIMARY KEY, variable_value VARCHAR NOT NULL);
   CREATE TABLE stats_mysql_global (Variable_Name VARCHAR PRIMARY KEY, Variable_Value VARCHAR NOT NULL);
+  CREATE TABLE mysql_query_rules (rule_id INTEGER PRIMARY KEY, error_msg VARCHAR, comment VARCHAR);
+  CREATE TABLE stats_mysql_query_rules (rule_id INTEGER PRIMARY KEY, hits INT NOT NULL);
+  CREATE TABLE stats_mysql_connection_pool (hostgroup INT, ConnUsed INT);
+  INSERT INTO mysql_query_rules (rule_id) VALUES (1);
+  INSERT INTO stats_mysql_query_rules VALUES (1, 0);
+  INSERT INTO global_variables VALUES ('mysql-auto_increment_delay_multiplex', '5');
   INSERT INTO global_variables VALUES ('mysql-default_query_timeout', '36000000');
   INSERT INTO stats_mysql_global VALUES ('Client_Connections_connected', '0');`;
 
@@ -45,7 +51,7 @@ export class FakeProxysql {
   private readonly server: MysqlProtocolServer;
   /** The tables as they were last loaded to runtime. */
   readonly runtime: { SERVERS: readonly Row[]; USERS: readonly Row[] } = { SERVERS: [], USERS: [] };
-  /** The SAVE and PROXYSQL commands received. */
+  /** The other LOAD, SAVE and PROXYSQL commands received. */
   readonly orders: string[] = [];
 
   constructor(run: string) {
@@ -71,7 +77,9 @@ export class FakeProxysql {
       this.runtime[loaded] = this.sql(`SELECT * FROM mysql_${loaded.toLowerCase()} ORDER BY 1, 2`);
       return undefined;
     }
-    if (/^(SAVE|PROXYSQL) /.test(statement)) {
+    if (statement === "LOAD MYSQL QUERY RULES TO RUNTIME")
+      this.sql("UPDATE stats_mysql_query_rules SET hits=0");
+    if (/^(LOAD|SAVE|PROXYSQL) /.test(statement)) {
       this.orders.push(statement);
       return undefined;
     }

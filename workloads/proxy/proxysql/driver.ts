@@ -11,6 +11,7 @@ import type { ProxyDriver, ProxyLogger } from "../driver";
 import type { BackendContext, DesiredBackends } from "../routingState";
 import { ProxysqlAdminConnection } from "./admin";
 import { drainProxysql } from "./drain";
+import { ProxysqlInsertHolds } from "./insertHolds";
 import { buildProxysqlAccountStatements, buildProxysqlServerStatements } from "./statements";
 
 /** The mounted Secrets are polled, because Kubernetes updates them without notice. */
@@ -25,6 +26,7 @@ export class ProxysqlDriver implements ProxyDriver {
   private wanted: { readonly to: DesiredBackends; readonly context: BackendContext } | undefined;
   private readonly appliedDigests = new Map<Part, string>();
   private admin: ProxysqlAdminConnection | undefined;
+  private insertHolds: ProxysqlInsertHolds | undefined;
   private wake: () => void = () => undefined;
   private isStopped = false;
   /** The callers of `setBackends` that are waiting for their change to be applied. */
@@ -44,6 +46,10 @@ export class ProxysqlDriver implements ProxyDriver {
     this.wake();
     // The wait is bounded, because the agent is not polled again until this returns.
     await Promise.race([done, sleep(APPLY_TIMEOUT_MS, undefined, { ref: false })]);
+  }
+
+  isPreparingSwitchover(): boolean {
+    return this.isUp() && this.wanted?.context.plansSwitchover === true && !this.insertHolds?.isPrepared;
   }
 
   isUp(): boolean {
@@ -82,9 +88,11 @@ export class ProxysqlDriver implements ProxyDriver {
   private async syncUntilDisconnected(admin: ProxysqlAdminConnection): Promise<never> {
     const gone = admin.gone.then(() => Promise.reject(new Error("the ProxySQL admin connection closed")));
     gone.catch(() => undefined);
+    this.insertHolds = new ProxysqlInsertHolds(admin, this.config.variables);
     for (;;) {
       const changed = new Promise<void>((resolve) => (this.wake = resolve));
       await this.syncServers(admin);
+      await this.insertHolds.sync(this.wanted?.context.plansSwitchover === true, performance.now());
       await this.syncAccounts(admin);
       await this.syncCertificate(admin);
       await Promise.race([gone, changed, sleep(POLL_INTERVAL_MS)]);

@@ -6,6 +6,7 @@ import type { BackendAddress } from "../../../api/wire/route";
 import { FakeProxysql } from "../../../test/kit/proxy/fakeProxysql";
 import type { BackendContext, DesiredBackends } from "../routingState";
 import { ProxysqlAdminConnection } from "./admin";
+import { ProxysqlInsertHolds } from "./insertHolds";
 import { buildProxysqlAccountStatements, buildProxysqlServerStatements } from "./statements";
 
 let run: string;
@@ -29,11 +30,18 @@ const applyBackends = (
   write: string,
   read: string,
   term: number,
-  { clusterId = "a", poolSizes = new Map() }: Partial<BackendContext> = {},
+  { clusterId = "a", poolSizes = new Map(), draining }: Partial<BackendContext> = {},
 ): Promise<void> => {
   const wanted: DesiredBackends = { write: buildAddresses(write), read: buildAddresses(read) };
   return admin.execute(
-    buildProxysqlServerStatements(wanted, { clusterId, term, poolSizes, port: 3306, maxConnections: 100 }),
+    buildProxysqlServerStatements(wanted, {
+      clusterId,
+      term,
+      poolSizes,
+      draining,
+      port: 3306,
+      maxConnections: 100,
+    }),
   );
 };
 /** Returns each server as its hostgroup and address, such as "0 10.0.0.1". */
@@ -43,6 +51,14 @@ const servers = (): string[] =>
   );
 
 describe("ProxySQL routing", () => {
+  test("lets a draining reader finish its statements, but removes a lost reader at once", async () => {
+    await applyBackends("s1", "s2 s3 s4", 1);
+    await applyBackends("s1", "s4", 1, { draining: buildAddresses("s2") });
+    expect(servers()).toEqual(["0 10.0.0.1", "1 10.0.0.2 OFFLINE_SOFT", "1 10.0.0.4"]);
+    await applyBackends("s1", "s2", 1);
+    expect(servers()).toEqual(["0 10.0.0.1", "1 10.0.0.2"]);
+  });
+
   test("sends writes to the primary and reads to the replicas", async () => {
     await applyBackends("s-0", "s-1 s-2", 3);
     expect(servers()).toEqual(["0 10.0.0.0", "1 10.0.0.1", "1 10.0.0.2"]);
@@ -128,4 +144,47 @@ test("removes deleted accounts from ProxySQL", async () => {
   await admin.execute(buildProxysqlAccountStatements([{ name: "old", passwords: ["one"] }]));
   await admin.execute(buildProxysqlAccountStatements([{ name: "new", passwords: ["two"] }]));
   expect(proxysql.runtime.USERS.map(({ username }) => username)).toEqual(["new"]);
+});
+
+describe("ProxySQL's holds after inserts", () => {
+  const HELD = { statements: "5", rejects: 0 };
+  const SUSPENDED = { statements: "0", rejects: 1 };
+  const readSettings = () =>
+    proxysql.sql(`SELECT variable_value statements, error_msg IS NOT NULL rejects
+      FROM global_variables, mysql_query_rules WHERE variable_name LIKE '%delay_multiplex'`)[0];
+  const useLastInsertId = () => proxysql.sql("UPDATE stats_mysql_query_rules SET hits=1");
+
+  test("are suspended before a switchover, which waits for the earlier holds", async () => {
+    const holds = new ProxysqlInsertHolds(admin, []);
+    proxysql.sql("INSERT INTO stats_mysql_connection_pool VALUES (0, 2), (1, 1)");
+    await holds.sync(true, 0);
+    expect([readSettings(), holds.isPrepared]).toEqual([SUSPENDED, false]);
+    proxysql.sql("UPDATE stats_mysql_connection_pool SET ConnUsed=0 WHERE hostgroup=0");
+    await holds.sync(true, 0);
+    expect(holds.isPrepared).toBe(true);
+  });
+
+  test("are restored ten seconds before LAST_INSERT_ID() is allowed, also by a restarted sidecar", async () => {
+    await new ProxysqlInsertHolds(admin, []).sync(true, 0);
+    const holds = new ProxysqlInsertHolds(admin, []);
+    for (const now of [1_000, 10_999]) await holds.sync(false, now);
+    expect(readSettings()).toEqual({ statements: "5", rejects: 1 });
+    await holds.sync(false, 11_000);
+    expect(readSettings()).toEqual(HELD);
+  });
+
+  test("stay in force if LAST_INSERT_ID() was rejected in an earlier switchover", async () => {
+    const holds = new ProxysqlInsertHolds(admin, []);
+    await holds.sync(true, 0);
+    useLastInsertId();
+    for (const now of [1_000, 11_000]) await holds.sync(false, now);
+    await holds.sync(true, 20_000);
+    expect([readSettings(), holds.isPrepared]).toEqual([HELD, true]);
+  });
+
+  test("stay in force if proxy.config sets them", async () => {
+    const holds = new ProxysqlInsertHolds(admin, ["auto_increment_delay_multiplex"]);
+    await holds.sync(true, 0);
+    expect([readSettings(), holds.isPrepared]).toEqual([HELD, true]);
+  });
 });

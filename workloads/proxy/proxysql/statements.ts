@@ -44,7 +44,7 @@ export function buildProxysqlServerStatements(
   backends: DesiredBackends,
   options: ProxysqlServerOptions,
 ): string[] {
-  const { clusterId, term, port } = options;
+  const { clusterId, term, port, draining = [] } = options;
   const rows = listServerRows(backends, options);
   const comment = quoted(`${term} ${clusterId}`);
   // Terms are not comparable across cluster IDs, which change with a restore or a quorum recovery.
@@ -57,14 +57,17 @@ export function buildProxysqlServerStatements(
   );
   const older = `NOT ${newer}`;
   const isClosed = backends.write.length === 0;
-  const kept = [
-    ...rows.map(({ group, ip }) => `(hostgroup_id=${group} AND hostname=${quoted(ip)})`),
+  const matchServer = (group: number, ip: string): string =>
+    `(hostgroup_id=${group} AND hostname=${quoted(ip)})`;
+  // Deleting a server would interrupt its statements.
+  const closing = [
     ...(isClosed ? [`hostgroup_id=${PROXYSQL_HOSTGROUPS.write}`] : []),
+    ...draining.map(({ ip }) => matchServer(PROXYSQL_HOSTGROUPS.read, ip)),
   ];
-  const closing = `UPDATE mysql_servers SET status='OFFLINE_SOFT' WHERE ${older} AND hostgroup_id=${PROXYSQL_HOSTGROUPS.write}`;
+  const kept = [...rows.map(({ group, ip }) => matchServer(group, ip)), ...closing];
   return [
+    ...closing.map((match) => `UPDATE mysql_servers SET status='OFFLINE_SOFT' WHERE ${older} AND ${match}`),
     ...added,
-    ...(isClosed ? [closing] : []),
     `DELETE FROM mysql_servers WHERE ${older} AND NOT (${kept.join(" OR ")})`,
     "LOAD MYSQL SERVERS TO RUNTIME",
   ];

@@ -4,6 +4,7 @@
  */
 import {
   PROXYSQL_ADMIN_LOGIN,
+  INSERT_ID_RULE_ID,
   PROXY_ADMIN_SOCKET,
   PROXY_PATHS,
   PROXY_PORTS,
@@ -109,13 +110,19 @@ const QUERY_RULES: readonly (readonly [port: number, digest: string, hostgroup: 
  */
 const SYSTEM_VARIABLE_RULE = 'match_digest="^ ?SELECT[^@;]*+(@@[^@;]++)++;?$" multiplex=2 apply=0';
 
+/**
+ * This rule only counts, for workloads/proxy/proxysql/insertHolds.ts. It includes the plain
+ * `SELECT LAST_INSERT_ID()`, which ProxySQL can answer itself only if it is not a prepared statement.
+ */
+const INSERT_ID_RULE = 'match_pattern="LAST_INSERT_ID|@@(SESSION[.]|LOCAL[.])?IDENTITY" apply=0';
+
 function buildQueryRules(): string[] {
   const routing = QUERY_RULES.map(
     ([port, digest, hostgroup]) =>
       `proxy_port=${port} match_digest="${digest}" destination_hostgroup=${hostgroup} apply=1`,
   );
-  const lines = [SYSTEM_VARIABLE_RULE, ...routing].map(
-    (rule, at) => `    { rule_id=${at + 1} active=1 ${rule} }`,
+  const lines = [INSERT_ID_RULE, SYSTEM_VARIABLE_RULE, ...routing].map(
+    (rule, at) => `    { rule_id=${INSERT_ID_RULE_ID + at} active=1 ${rule} }`,
   );
   return ["}", "", "mysql_query_rules =", "(", lines.join(",\n"), ")", ""];
 }

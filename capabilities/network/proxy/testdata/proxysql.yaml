@@ -82,11 +82,12 @@ spec:
 
           mysql_query_rules =
           (
-              { rule_id=1 active=1 match_digest="^ ?SELECT[^@;]*+(@@[^@;]++)++;?$" multiplex=2 apply=0 },
-              { rule_id=2 active=1 proxy_port=3307 match_digest="." destination_hostgroup=1 apply=1 },
-              { rule_id=3 active=1 proxy_port=3308 match_digest="^SELECT.*(FOR UPDATE|FOR SHARE|LOCK IN SHARE MODE)" destination_hostgroup=0 apply=1 },
-              { rule_id=4 active=1 proxy_port=3308 match_digest="^SELECT.*_LOCK" destination_hostgroup=0 apply=1 },
-              { rule_id=5 active=1 proxy_port=3308 match_digest="^SELECT" destination_hostgroup=1 apply=1 }
+              { rule_id=1 active=1 match_pattern="LAST_INSERT_ID|@@(SESSION[.]|LOCAL[.])?IDENTITY" apply=0 },
+              { rule_id=2 active=1 match_digest="^ ?SELECT[^@;]*+(@@[^@;]++)++;?$" multiplex=2 apply=0 },
+              { rule_id=3 active=1 proxy_port=3307 match_digest="." destination_hostgroup=1 apply=1 },
+              { rule_id=4 active=1 proxy_port=3308 match_digest="^SELECT.*(FOR UPDATE|FOR SHARE|LOCK IN SHARE MODE)" destination_hostgroup=0 apply=1 },
+              { rule_id=5 active=1 proxy_port=3308 match_digest="^SELECT.*_LOCK" destination_hostgroup=0 apply=1 },
+              { rule_id=6 active=1 proxy_port=3308 match_digest="^SELECT" destination_hostgroup=1 apply=1 }
           )
         prometheus.io/scrape: 'true'
         prometheus.io/port: '8405'

@@ -119,7 +119,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   test(
     "causes no errors for clients that are between statements during a switchover",
     async () => {
-      // By default, a session that has generated an ID keeps its MySQL connection, and ends with it.
+      // By default, a session that has generated an ID keeps its MySQL connection until a switchover is planned.
       const proxy = { config: "auto_increment_delay_multiplex=0" };
       const releasing = await startProxysqlPod(started, cluster, { host: "127.0.64.101", proxy });
       await releasing.writeAccounts([APP]);
@@ -141,7 +141,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
         await pinned.waitForCommits(20);
         const foundPinned = await pinned.stop();
         console.log("switchover through ProxySQL", found, foundPinned);
-        expect(foundPinned.misled).toBe(0);
+        expect(foundPinned).toMatchObject({ misled: 0, errors: {} });
         expect(found).toMatchObject({ misled: 0, errors: {} });
       }
     },

@@ -1,0 +1,11 @@
+/**
+ * The leader sends these requests to the target of a switchover. GET counts its application connections. POST
+ * waits until it has left the read endpoints, and closes them while they are idle. Since 0.4.0.
+ */
+import { countSchema, objectSchema, type InferMessage } from "./schema";
+
+export const DRAIN_PATH = "/v1/drain";
+
+/** `connections` is the number that are still open. */
+export const DRAIN_RESPONSE_SCHEMA = objectSchema({ connections: countSchema });
+export type DrainResponse = InferMessage<typeof DRAIN_RESPONSE_SCHEMA>;
