@@ -65,6 +65,7 @@ const COMPANIONS: readonly (readonly [RegExp, Fields])[] = [
   [/From\[\]\.key$/, { configMap: EXISTING.name }],
   [/grants\[\]\.(scope|grantOption)$/, { preset: "readOnly" }],
   [/(Backup|template)\.databases$/, { method: "dump" }],
+  [/\.fullEvery$/, { type: "auto" }],
   [/Restore\.\w+$/, { backup: "absent", confirm: "shop" }],
 ];
 
