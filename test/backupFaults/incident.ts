@@ -78,7 +78,14 @@ async function runBackupWithFaults(
   const answer = await faults.injectDuring(awaitJobResult(lab.job.start("backup", config)));
   if (isSuccess(answer)) {
     lab.made.push({ path: config.path, result: answer, isProven: false });
-    return { outcome: "succeeded", wrong: [] };
+    const { fullBecause } = answer;
+    // No fault damages a stored backup, although some make it unreadable for a while.
+    const blamesBase = fullBecause?.reason === "BaseMissing" || fullBecause?.reason === "BaseDamaged";
+    return {
+      outcome: "succeeded",
+      reason: fullBecause?.message,
+      wrong: blamesBase ? ["an intact base was reported as lost"] : [],
+    };
   }
   const wrong = checkJobError(answer);
   if (
@@ -108,7 +115,9 @@ export async function runBackupWithoutFaults(
   if (!isSuccess(result)) return [`a backup without faults failed: ${JSON.stringify(result)}`];
   durations.record("backup", performance.now() - from);
   lab.made.push({ path: config.path, result, isProven: false });
-  return [];
+  return result.base === config.base
+    ? []
+    : [`a backup without faults did not use its base: ${JSON.stringify(result.fullBecause)}`];
 }
 
 async function runRestoreWithFaults(

@@ -3,7 +3,7 @@
  * backup, restore and period of archiving, using real members under constant writes, the real archiver, real
  * Jobs and real stores. Prints a line per incident and a summary table. The first failed incident stops the
  * run and saves diagnostics in out/backup-faults-failure/. NAME= sets the file names in out/, so that two
- * runs can proceed concurrently.
+ * runs can proceed concurrently. With FULL_EVERY=3, every third backup is full and the others differential.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -102,6 +102,7 @@ async function runLaneInNamespaces(directory: string, settings: BackupFaultLaneS
     heartbeatMs: Math.round(electionTimeoutMs / 8),
     env: { [AGENT_OVERRIDE_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
     program: join(directory, "backup.js"),
+    fullEvery: readPositiveNumberFromEnv("FULL_EVERY", 3),
   };
   const isGood = await runBackupFaultLane(shared, settings);
   // Exiting destroys the namespaces and every process in them.

@@ -74,6 +74,8 @@ async function runGroup(
   const durations = new TaskDurationEstimator();
   try {
     const wrong = await runBackupWithoutFaults(lab, settings.seed, durations);
+    // The first restore already needs a differential backup.
+    if (shared.fullEvery > 1) wrong.push(...(await runBackupWithoutFaults(lab, settings.seed, durations)));
     if (wrong.length > 0) {
       console.log(`FAILED before any fault: ${wrong.join("; ")}`);
       await saveBackupDiagnostics(lab, { wrong }, settings.failure);
@@ -122,7 +124,10 @@ async function verifyRemainingBackups(
     await saveBackupDiagnostics(lab, { wrong }, failure);
     return false;
   }
-  console.log(`     restored every backup of this cluster (${lab.made.length})`);
+  const differentials = lab.made.filter(({ result }) => result.base !== undefined).length;
+  console.log(
+    `     restored every backup of this cluster (${lab.made.length}, ${differentials} differential)`,
+  );
   return true;
 }
 

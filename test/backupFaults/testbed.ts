@@ -27,6 +27,8 @@ import { WRITER_SCHEMA_SQL, GtidTrackingWriters } from "./writers";
 export interface BackupTestbedSettings extends FaultHarnessSettings {
   /** Path of the backup.js bundle. */
   readonly program: string;
+  /** Every nth backup is a full one, and the others are differential. */
+  readonly fullEvery: number;
 }
 
 export interface SucceededBackup {
@@ -50,6 +52,7 @@ interface Parts {
   readonly archive: ArchivePod;
   readonly writers: GtidTrackingWriters;
   readonly mysqld: JobMysqldConfig;
+  readonly fullEvery: number;
 }
 
 export class BackupTestbed {
@@ -108,7 +111,7 @@ export class BackupTestbed {
       const endpoint = await cluster.endpoint();
       return endpoint && { host: endpoint.ip, port: MEMBER_POD_PORTS.mysql };
     }, HARNESS_BRIDGE_IP);
-    const { program, shimLibrary } = shared;
+    const { program, shimLibrary, fullEvery } = shared;
     const pod = (name: string, ordinal: number, megabytes: number): Promise<BackupJobPod> =>
       BackupJobPod.create({
         cable: getMemberLink(number, ordinal),
@@ -133,7 +136,7 @@ export class BackupTestbed {
     });
     const writers = new GtidTrackingWriters(cluster, createSeededRandom(number + 1));
     const mysqld = await createMysqldWrapper(shared, directory);
-    return new BackupTestbed({ cluster, store, service, job, archive, writers, mysqld });
+    return new BackupTestbed({ cluster, store, service, job, archive, writers, mysqld, fullEvery });
   }
 
   /** Chooses a healthy replica as the backup source, as the controller does. */
@@ -159,11 +162,18 @@ export class BackupTestbed {
       namespace: "test",
       backup: `backup-${uid}`,
       path: buildBackupPath(clusterId, new Date(), uid),
+      base: this.chooseBase(),
       scratch,
       source: { instance: name, host, port: MEMBER_POD_PORTS.mysql, serves: "replica" },
       ...writeJobCredentials(cluster.directory),
       mysqld: mysqld.command,
     };
+  }
+
+  /** Returns the path of the latest full backup, or undefined if another full backup is due. */
+  private chooseBase(): string | undefined {
+    if (this.made.length % this.parts.fullEvery === 0) return undefined;
+    return this.made.filter(({ result }) => result.base === undefined).at(-1)?.path;
   }
 
   restoreConfig(more: Pick<RestoreJobConfig, "path" | "to">): RestoreJobConfig {

@@ -41,7 +41,8 @@ export async function planRestore(
   goal: RestoreTargetKind,
   random: RandomNumberSource,
 ): Promise<PlannedRestore> {
-  const made = lab.made.find(({ isProven }) => !isProven) ?? lab.made.at(-1);
+  // The first backup is always a full one. It is restored at the end, so that FULL_EVERY decides the mix.
+  const made = lab.made.slice(1).find(({ isProven }) => !isProven) ?? lab.made.at(-1);
   if (made === undefined) throw new Error("there is no backup to restore");
   if (goal === "backup") return { made, restorableTo: "" };
   const ended = Date.parse(made.result.endedAt);

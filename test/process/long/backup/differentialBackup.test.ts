@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import type { BackupJobResult, RestoreJobConfig } from "../../../../api/wire/backups";
+import { bundleEntryPoint } from "../../../../scripts/images/bundle";
 import {
   buildJobMysqldConfig,
   COPIED_DATA_MYSQLD_OPTIONS,
@@ -12,6 +13,7 @@ import {
 } from "../../../../workloads/backup/physical/mysqld";
 import { resolveMysqlClientCommands } from "../../../dumps/clients";
 import { LoopbackService } from "../../../kit/applications/service";
+import { extractCommit } from "../../../kit/extractRelease";
 import { ArchiverProcess } from "../../../kit/process/archiveJob";
 import {
   buildJobEncryptionConfig,
@@ -108,8 +110,8 @@ describe.each([
   };
   const readChecksums = async (instance = primary) => formatChecksums(await instance.sql(CHECKSUMS));
 
-  async function runJob(command: string, config: object): Promise<Success> {
-    const { result } = await startBackupJobProcess(cluster.directory, command, config).ended;
+  async function runJob(command: string, config: object, program?: string): Promise<Success> {
+    const { result } = await startBackupJobProcess(cluster.directory, command, config, { program }).ended;
     if ("error" in result) throw new Error(result.error);
     return result;
   }
@@ -250,6 +252,16 @@ describe.each([
       }
       const datadir = locate("store", differential.path, "data");
       expect(await readDatadirChecksums(datadir, buildRestoreConfig())).toEqual(backedUp);
+    });
+
+  if (!isEncrypted)
+    test.each(["c43395c4", "182b52a9"])("is rejected by release %s, which restores its base", async (commit) => {
+      const program = locate(`${commit}.js`);
+      extractCommit(commit, locate(commit));
+      await bundleEntryPoint(locate(commit), "backup/main.ts", program);
+      await expect(runJob("restore", buildRestoreConfig(), program)).rejects.toThrow("has format 4");
+      const { gtids } = await runJob("restore", buildRestoreConfig({ path: full.path }), program);
+      expect(gtids).toBe(full.gtids);
     });
 
   test("keeps its base from being deleted, and every Job reports a base that is lost anyway", async () => {
