@@ -255,14 +255,17 @@ describe.each([
     });
 
   if (!isEncrypted)
-    test.each(["c43395c4", "182b52a9"])("is rejected by release %s, which restores its base", async (commit) => {
-      const program = locate(`${commit}.js`);
-      extractCommit(commit, locate(commit));
-      await bundleEntryPoint(locate(commit), "backup/main.ts", program);
-      await expect(runJob("restore", buildRestoreConfig(), program)).rejects.toThrow("has format 4");
-      const { gtids } = await runJob("restore", buildRestoreConfig({ path: full.path }), program);
-      expect(gtids).toBe(full.gtids);
-    });
+    test.each(["c43395c4", "182b52a9"])(
+      "is rejected by release %s, which restores its base",
+      async (commit) => {
+        const program = locate(`${commit}.js`);
+        extractCommit(commit, locate(commit));
+        await bundleEntryPoint(locate(commit), "backup/main.ts", program);
+        await expect(runJob("restore", buildRestoreConfig(), program)).rejects.toThrow("has format 4");
+        const { gtids } = await runJob("restore", buildRestoreConfig({ path: full.path }), program);
+        expect(gtids).toBe(full.gtids);
+      },
+    );
 
   test("keeps its base from being deleted, and every Job reports a base that is lost anyway", async () => {
     const { store } = buildCommonConfig();
