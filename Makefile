@@ -148,7 +148,7 @@ test-fuzz: $(DEPS) ## Fuzz every parser with corrupt files and messages under a 
 test-faults: $(DEPS) ## Inject faults under client load and verify the data after each ## N=20 SEED= MEMBERS=1,2+witness,3,5 FAULT= LOAD=; LEDGER=1 records the results
 	@N=$(N) SEED=$(SEED) MEMBERS=$(MEMBERS) FAULT=$(FAULT) LOAD=$(LOAD) $(TSX) test/faults/main.ts
 
-test-backup-faults: $(DEPS) ## Inject faults during backups, restores and archiving, and verify every row ## N=200 SEED= FROM= FAULT= STORE=volume|s3 LANES=2
+test-backup-faults: $(DEPS) ## Inject faults during backups, restores and archiving, and verify every row ## N=200 SEED= FROM= FAULT= STORE=volume|s3 LANES=2 FULL_EVERY=3
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) STORE=$(STORE) LANES=$(LANES) $(TSX) test/backupFaults/main.ts
 
 test-proxy-faults: $(DEPS) ## Inject member and proxy faults, with eight client drivers per proxy ## N=50 PROXY=haproxy,router (or proxysql) SEED= FROM= FAULT= TOPOLOGY=
@@ -210,6 +210,9 @@ bench-controller: $(DEPS) ## Measure one controller with many clusters and simul
 
 bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the effect on clients (no sandbox) ## GIB=1,3,10
 	@$(TSX) test/bench/backup/main.ts
+
+bench-differential: $(DEPS) ## Compare the size and speed of differential and full backups (no sandbox) ## ROWS=1000000 ROUNDS=5
+	@$(TSX) test/bench/backup/differential.ts
 
 bench-migration-speed: $(DEPS) ## Compare a migration's speed with mysqldump, mydumper and a plain replica (no sandbox) ## GIB=2 ONLY=copy,catch-up,memory
 	@$(TSX) test/bench/migration/main.ts
