@@ -10,7 +10,8 @@ import type { DefaultedCluster } from "../../core/cluster/cluster";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
-import { getBackupDeadlineMs, getBackupJobRef, getBackupJobOwner } from "./start";
+import { getBackupDeadlineMs, getUserBackupDeadline, getBackupJobRef, getBackupJobOwner } from "./start";
+import { extendJobDeadline, isJobOverdue } from "../jobs/deadline";
 import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type Job, type BackupJobInput } from "../jobs/jobs";
 import type { BackupHistoryCache } from "./historyCache";
 import { reportUnusableBase } from "./missingBase";
@@ -81,7 +82,7 @@ export async function monitorBackup(
   if (!job)
     return abandonAttempt(context, backup, "Error", `Backup Job ${at.name} was deleted before it finished.`);
   const { seen, pods } = await observeJob<SuccessfulJobResult>(kube, job, { at, now });
-  const isLate = isOverdue(backup, cluster, now);
+  const isLate = await checkDeadline(context, { backup, job, seen, pods });
   const known = { ...(instances && { instances }), ...(present && { present }) };
   const action = decideBackupJobAction({ backup, cluster, job, seen, isLate, ...known });
   switch (action.do) {
@@ -106,6 +107,17 @@ const isOverdue = (backup: MySQLBackup, cluster: DefaultedCluster, now: Date): b
 interface ObservedBackupJob extends JobObservation<SuccessfulJobResult> {
   readonly backup: MySQLBackup;
   readonly job: Job;
+}
+
+/** Extends the deadline unless the user set it, and returns whether it has passed. */
+async function checkDeadline(
+  { store, cluster }: BackupMonitorContext,
+  { backup, job, seen }: ObservedBackupJob,
+): Promise<boolean> {
+  const isPast = isOverdue(backup, cluster, store.now);
+  if (getUserBackupDeadline(backup, cluster) !== undefined) return isPast;
+  await extendJobDeadline(store, job, seen);
+  return isPast && isJobOverdue(job, seen, store.now);
 }
 
 async function recordProgress(

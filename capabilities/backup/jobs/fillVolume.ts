@@ -21,6 +21,7 @@ import { recordKubeEvents } from "../../../lib/kube/events";
 import { buildClusterOwnerReference, type KubeObject, type KubeObjectRef } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/run/context";
 import { overrideClusterImage } from "./cloning";
+import { extendJobDeadline } from "./deadline";
 import {
   RESTORE_JOB_DEADLINE_SECONDS,
   buildMysqldJob,
@@ -232,6 +233,7 @@ async function monitorJob(
   const input = { ...at, store: filling.place };
   if (seen.is === "waiting") await ensureJobDependencies(kube, job, input);
   if (seen.is === "waiting" || !seen.progress) await grantProgressReporting(kube, job, { input, pods });
+  await extendJobDeadline(context, job, seen);
   return buildProgress(seen, filling.doing);
 }
 

@@ -21,6 +21,8 @@ import {
   type BackupJobInput,
 } from "../jobs/jobs";
 import { ensureJobDependencies, ensureJob, grantProgressReporting, readJob, removeJob } from "../jobs/launch";
+import { extendJobDeadline } from "../jobs/deadline";
+import { scaleJobLimits } from "../jobs/resources";
 import { observeJob } from "../jobs/observe";
 import { buildRestoreJobConfig, catchJobRejection, getRestoreJobOwner } from "../jobs/restoreJob";
 import { describeRestoreProgress, type SuccessfulJobResult } from "../jobs/progress";
@@ -137,6 +139,7 @@ async function monitorJob(
   }
   if (seen.is === "running") {
     if (!seen.progress) await grantProgressReporting(kube, job, { input, pods });
+    await extendJobDeadline(context, job, seen);
     const replays = seen.progress?.phase === "replaying";
     return { is: "running", message: describeRestoreProgress(seen, location), replays };
   }
@@ -192,7 +195,8 @@ async function createJobOnMemberVolume(
   const job = buildMysqldJob(input, {
     cluster: overrideClusterImage(cluster, cloning?.image),
     settings,
-    resources: RESTORE_JOB_RESOURCES,
+    // Only a replay can use more than the defaults.
+    resources: restore.spec.to ? scaleJobLimits(RESTORE_JOB_RESOURCES, cluster) : RESTORE_JOB_RESOURCES,
     affinity: buildInstanceAffinity(name, instance),
     data: { name: "data", persistentVolumeClaim: { claimName: resourceNames.dataVolume(instance) } },
     dataPath: POD_PATHS.data,
