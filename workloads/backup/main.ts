@@ -59,6 +59,8 @@ const MAX_MESSAGE_LENGTH = 3_000;
 /** The share of the termination message that account names may use. */
 const MAX_ACCOUNTS_LENGTH = 600;
 const TERMINATION_LOG = "/dev/termination-log";
+/** Keeps 32 MiB in memory for each object that is being read. A volume has its own read-ahead. */
+const CONCURRENT_DOWNLOADS = 4;
 /** How long a stalled command may clean up. The step that hangs may not react to the abort signal. */
 const STALL_CLEANUP_MS = 30_000;
 
@@ -190,6 +192,7 @@ function findCommand(name: string): Commands<CommandDependencies>[string] | unde
     const store = await openBackupStore(config.store, {
       ...DEFAULT_STORE_LIMITS,
       atOnce: config.parallel ?? 1,
+      downloadsAtOnce: config.store.kind === "directory" ? 1 : CONCURRENT_DOWNLOADS,
     });
     return run(config as never, { ...dependencies, store });
   };

@@ -159,13 +159,13 @@ export class AzureBlobBackend implements ObjectStoreBackend {
     }
   }
 
-  async read(key: string, from: number, version?: string): Promise<ObjectDownload> {
+  async read(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload> {
     const blob = this.container.getBlobClient(key);
     const conditions = version === undefined ? {} : { ifMatch: version };
     // The SDK's own download retries have no idle timeout.
     const options = { conditions, maxRetryRequests: 0 };
     const response = await this.requests.send((abortOptions) =>
-      blob.download(from, undefined, { ...abortOptions, ...options }),
+      blob.download(from, end === undefined ? undefined : end - from, { ...abortOptions, ...options }),
     );
     const body = response.readableStreamBody as Readable | undefined;
     return {

@@ -18,17 +18,26 @@ export interface ObjectStoreBackend {
   put(key: string, body: Readable): Promise<void>;
   /** Writes once, without retrying. @returns false if the object already exists */
   create(key: string, body: Buffer): Promise<boolean>;
-  /** Reads from the byte offset `from`. Pass `version` to continue reading the same version of the object. */
-  read(key: string, from: number, version?: string): Promise<ObjectDownload>;
+  /**
+   * Reads from the byte offset `from`, up to but excluding `end` if it is given. Pass `version` to continue
+   * reading the same version of the object.
+   */
+  read(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload>;
   list(prefix: string): AsyncIterable<StoredObject>;
   remove(key: string): Promise<void>;
 }
 
 export interface ObjectDownload {
   readonly body: Readable;
-  /** The size of the entire object. */
+  /** The size of the entire object, unless the request had an `end`. */
   readonly bytes: number;
   readonly version?: string;
+}
+
+/** Returns the value of an HTTP Range header, or undefined for the entire object. */
+export function formatByteRange(from: number, end?: number): string | undefined {
+  if (end !== undefined) return `bytes=${from}-${end - 1}`;
+  return from > 0 ? `bytes=${from}-` : undefined;
 }
 
 export interface StoreBackendOptions {

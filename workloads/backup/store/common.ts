@@ -1,6 +1,7 @@
 import { Readable } from "node:stream";
 import type { ObjectStoreBackend, ObjectDownload } from "./backend";
 import { createStoreError } from "./problems";
+import { DOWNLOAD_RANGE_BYTES, downloadRanges } from "./rangedDownload";
 import { StoreRequestRunner, createStoreTimeoutError, type StoreRequestLimits } from "./requests";
 import { ObjectNotFoundError, StoreError, type BackupObjectStore, type StoredObject } from "./store";
 
@@ -118,32 +119,48 @@ export class RetryingObjectStore implements BackupObjectStore {
     return Buffer.concat(chunks).equals(body);
   }
 
-  private async open(key: string, from: number, version?: string): Promise<ObjectDownload> {
+  private async open(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload> {
     try {
-      return await this.backend.read(this.resolveKey(key), from, version);
+      return await this.backend.read(this.resolveKey(key), from, version, end);
     } catch (error) {
       throw this.explain(key, error);
     }
   }
 
+  private download(key: string, first: ObjectDownload): AsyncIterable<Buffer> {
+    const { bytes } = first;
+    const { downloadsAtOnce: concurrency = 1 } = this.limits;
+    const readRange = (start: number, end: number) => this.downloadRange(key, first, start, end);
+    return concurrency > 1 && bytes > DOWNLOAD_RANGE_BYTES
+      ? downloadRanges(readRange, { bytes, concurrency })
+      : readRange(0, bytes);
+  }
+
   /**
    * Resumes after the last received byte if the connection breaks, because a restore may download for hours.
+   * @param first the response for the entire object, which also serves the range that starts at 0
    */
-  private async *download(key: string, first: ObjectDownload): AsyncGenerator<Buffer, void, void> {
-    let { body } = first;
-    let offset = 0;
-    for (let stalled = 0; offset < first.bytes;) {
+  private async *downloadRange(
+    key: string,
+    first: ObjectDownload,
+    start: number,
+    end: number,
+  ): AsyncGenerator<Buffer, void, void> {
+    const openAt = (from: number) => this.open(key, from, first.version, end < first.bytes ? end : undefined);
+    let { body } = start === 0 ? first : await openAt(start);
+    let offset = start;
+    for (let stalled = 0; offset < end;) {
       try {
-        for await (const chunk of withIdleTimeout(body, this.limits.requestMs)) {
+        for await (const chunk of takeBytes(withIdleTimeout(body, this.limits.requestMs), end - offset)) {
           offset += chunk.length;
           stalled = 0;
           yield chunk;
         }
-        if (offset >= first.bytes) return;
-        throw new Error(`the download ended at byte ${offset} of ${first.bytes}`);
+        if (offset < end) throw new Error(`the download ended at byte ${offset} of ${first.bytes}`);
       } catch (error) {
+        if (offset === end) return;
         if (++stalled > MAX_STALLED_RESUMES) throw this.explain(key, error);
-        ({ body } = await this.open(key, offset, first.version));
+        ({ body } = await openAt(offset));
       }
     }
   }
@@ -152,6 +169,16 @@ export class RetryingObjectStore implements BackupObjectStore {
     const problem = this.backend.classifyError(error);
     if (problem === "no object") return new ObjectNotFoundError(key);
     return createStoreError(this.backend.place, problem, error, this.backend.secrets);
+  }
+}
+
+/** A source that has no more than `bytes` is read to its end, so that its connection can be reused. */
+async function* takeBytes(source: AsyncIterable<Buffer>, bytes: number): AsyncGenerator<Buffer, void, void> {
+  let left = bytes;
+  for await (const chunk of source) {
+    if (left > 0) yield chunk.subarray(0, left);
+    left -= chunk.length;
+    if (left < 0) return;
   }
 }
 

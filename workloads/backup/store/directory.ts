@@ -81,7 +81,7 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
     );
   }
 
-  async read(key: string, from: number): Promise<ObjectDownload> {
+  async read(key: string, from: number, _version?: string, end = Infinity): Promise<ObjectDownload> {
     const file = await open(join(this.root, key), READ_FLAGS).catch((error: unknown) => {
       throw isCode(error, "ELOOP") ? createNotAFileError(key) : error;
     });
@@ -91,7 +91,10 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
       throw createNotAFileError(key);
     }
     const { size } = stats;
-    return { body: file.createReadStream({ start: from, highWaterMark: READ_CHUNK_BYTES }), bytes: size };
+    return {
+      body: file.createReadStream({ start: from, end: end - 1, highWaterMark: READ_CHUNK_BYTES }),
+      bytes: size,
+    };
   }
 
   async *list(prefix: string): AsyncGenerator<StoredObject, void, void> {

@@ -10,7 +10,12 @@ import {
   type GoogleAuthOptions,
 } from "google-auth-library";
 import type { GcsStoreConfig } from "../../../api/wire/backups";
-import type { ObjectStoreBackend, ObjectDownload, StoreBackendOptions } from "./backend";
+import {
+  formatByteRange,
+  type ObjectStoreBackend,
+  type ObjectDownload,
+  type StoreBackendOptions,
+} from "./backend";
 import { createMissingCredentialsError, type StoreCredentials } from "./credentials";
 import { WorkloadIdentityError, describeGoogleIdentitySource } from "./identity";
 import { splitIntoUploadParts, sendUploadParts } from "./multipart";
@@ -149,14 +154,15 @@ export class GcsBackend implements ObjectStoreBackend {
     }
   }
 
-  async read(key: string, from: number, version?: string): Promise<ObjectDownload> {
+  async read(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload> {
+    const range = formatByteRange(from, end);
     const url = `${this.objects}/${encodeURIComponent(key)}`;
     const { data, headers } = await this.requestObject(key, (abortOptions) =>
       this.call<Readable>({
         ...abortOptions,
         url,
         params: { alt: "media", generation: version },
-        headers: from > 0 ? { range: `bytes=${from}-` } : {},
+        headers: range === undefined ? {} : { range },
         responseType: "stream",
       }),
     );

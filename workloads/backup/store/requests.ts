@@ -9,6 +9,8 @@ export interface StoreRequestLimits {
   readonly patienceMs: number;
   /** The number of parts uploaded concurrently, if the store accepts them in any order. Defaults to 1. */
   readonly atOnce?: number;
+  /** The number of ranges of a large object that are downloaded concurrently. Defaults to 1. */
+  readonly downloadsAtOnce?: number;
 }
 
 /** An unresponsive store causes a failure after two minutes, or three while a part is being uploaded. */

@@ -19,7 +19,12 @@ import {
 } from "@aws-sdk/client-s3";
 import type { S3StoreConfig } from "../../../api/wire/backups";
 import { S3_CREDENTIAL_KEYS } from "../../../api/wire/storeKeys";
-import type { ObjectStoreBackend, ObjectDownload, StoreBackendOptions } from "./backend";
+import {
+  formatByteRange,
+  type ObjectStoreBackend,
+  type ObjectDownload,
+  type StoreBackendOptions,
+} from "./backend";
 import { createMissingCredentialsError, type StoreCredentials } from "./credentials";
 import { WorkloadIdentityError, describeAwsIdentitySource } from "./identity";
 import {
@@ -216,8 +221,9 @@ export class S3Backend implements ObjectStoreBackend {
     return true;
   }
 
-  async read(key: string, from: number, version?: string): Promise<ObjectDownload> {
-    const rest = from > 0 && { Range: `bytes=${from}-`, IfMatch: version };
+  async read(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload> {
+    const range = formatByteRange(from, end);
+    const rest = range !== undefined && { Range: range, IfMatch: version };
     const command = new GetObjectCommand({ ...this.locateObject(key), ...rest });
     const response = await this.requests.send((abortOptions) => this.client.send(command, abortOptions));
     return {

@@ -113,6 +113,17 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       expect(wire.broken).toBe(3);
     });
 
+    test("downloads ranges concurrently, and resumes those that are interrupted", async () => {
+      const limits = { ...DEFAULT_STORE_LIMITS, downloadsAtOnce: 4 };
+      const parallelStore = await openBackupStore(server.config(wire.port), limits);
+      await store.put("broken/ranges", Readable.from(generateTestBytes(LARGE)));
+      wire.scheduleResets({ of: "answer", after: 5 * MIB, times: 2 });
+      expect(await hashStreamSha256(await parallelStore.get("broken/ranges"))).toBe(
+        await hashStreamSha256(generateTestBytes(LARGE)),
+      );
+      expect(wire.broken).toBe(2);
+    });
+
     test("putIfAbsent recognises its own object after a lost response", async () => {
       wire.scheduleResets({ of: "answer", after: 0, request: /^(PUT|POST) /, times: 1 });
       expect(await store.putIfAbsent("broken/once", Buffer.from("mine"))).toBe(true);

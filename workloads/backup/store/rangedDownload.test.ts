@@ -1,0 +1,39 @@
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { openBackupStore } from "./open";
+import { DOWNLOAD_RANGE_BYTES, downloadRanges } from "./rangedDownload";
+import { DEFAULT_STORE_LIMITS } from "./requests";
+
+test("reads a bounded number of ranges ahead, and reports a failed range in its turn", async () => {
+  const requested: number[] = [];
+  async function* readRange(start: number): AsyncGenerator<Buffer> {
+    const index = start / DOWNLOAD_RANGE_BYTES;
+    requested.push(index);
+    if (index === 2) throw new Error("connection refused");
+    yield Buffer.of(index);
+  }
+  const download = downloadRanges(readRange, { bytes: 100 * DOWNLOAD_RANGE_BYTES, concurrency: 3 });
+  expect((await download.next()).value).toEqual(Buffer.of(0));
+  expect(requested).toEqual([0, 1, 2]);
+  expect((await download.next()).value).toEqual(Buffer.of(1));
+  await expect(download.next()).rejects.toThrow("connection refused");
+});
+
+test.each([0, DOWNLOAD_RANGE_BYTES, 2 * DOWNLOAD_RANGE_BYTES, 2 * DOWNLOAD_RANGE_BYTES + 1])(
+  "a concurrent download of %d bytes returns the object unchanged",
+  async (bytes) => {
+    const path = mkdtempSync(join(tmpdir(), "ranges-"));
+    onTestFinished(() => rmSync(path, { recursive: true }));
+    const content = randomBytes(bytes);
+    writeFileSync(join(path, "object"), content);
+    const store = await openBackupStore(
+      { kind: "directory", path },
+      { ...DEFAULT_STORE_LIMITS, downloadsAtOnce: 2 },
+    );
+    expect((await buffer(await store.get("object"))).equals(content)).toBe(true);
+  },
+);
