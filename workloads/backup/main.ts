@@ -216,7 +216,15 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
     },
   });
   if (COMMANDS_WITHOUT_PROGRESS.includes(command)) progress.close();
-  return run(config, { progress, signal: shutdown.signal }).finally(() => progress.close());
+  try {
+    return await run(config, { progress, signal: shutdown.signal });
+  } catch (error) {
+    // Node.js reports an interrupted step as "The operation was aborted", without the reason.
+    if (error instanceof Error && error.name === "AbortError") shutdown.signal.throwIfAborted();
+    throw error;
+  } finally {
+    progress.close();
+  }
 }
 
 async function runBootstrapCommand(

@@ -1,0 +1,22 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { bundleEntryPoint } from "../../../../scripts/images/bundle";
+import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
+import { startBackupJobProcess } from "../../../kit/process/backupJob";
+import { SampleBackupStore } from "../../../samples/differentialStore";
+
+test("a restore that is terminated before its download reports the signal", async () => {
+  const backups = await SampleBackupStore.create();
+  const path = "shop/base/1";
+  await backups.backUp(path, { ibdata1: Buffer.alloc(1) });
+  const directory = backups.writeFiles({});
+  const program = join(directory, "backup.js");
+  await bundleEntryPoint(CHECKOUT_ROOT, "workloads/backup/main.ts", program);
+  // Terminates the Job while it waits for `mysqld --version`.
+  const mysqld = ["sh", "-c", 'kill -TERM "$PPID"; exec sleep 60'];
+  const config = { store: { kind: "directory", path: backups.locate() }, path, data: directory, mysqld };
+  expect(await startBackupJobProcess(directory, "restore", config, { program }).ended).toEqual({
+    code: 1,
+    result: { error: "the Job was terminated by SIGTERM" },
+  });
+});
