@@ -17,9 +17,15 @@ const UNSAFE_CHARACTERS = /[^A-Za-z0-9_-]/g;
 /**
  * Returns a name such as `databases/shop.0000.sql.zst`. Parts sort in order and the folder holds only
  * databases, so `cat` can join a file's parts. A sanitised database name gets a digest to keep it unique.
+ * Sections after the first (dump/parallelDump.ts) have names such as `shop.s000001.0000.sql.zst`.
  */
-export function formatDumpPartName({ holds, database = "" }: DumpFileIdentity, number: number): string {
-  const end = `.${String(number).padStart(4, "0")}.sql.zst`;
+export function formatDumpPartName(
+  { holds, database = "" }: DumpFileIdentity,
+  number: number,
+  section = 0,
+): string {
+  const infix = section === 0 ? "" : `.s${String(section).padStart(6, "0")}`;
+  const end = `${infix}.${String(number).padStart(4, "0")}.sql.zst`;
   if (holds !== "database") return `${holds}${end}`;
   const readable = database.replace(UNSAFE_CHARACTERS, "_");
   const digest = createHash("sha256").update(database).digest("hex").slice(0, 8);

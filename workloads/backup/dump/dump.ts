@@ -10,18 +10,25 @@ import {
   storeBackupManifest,
   cloneBackupSource,
   runBackupOnce,
-  uploadBackupStream,
   type ClonedBackupSource,
   type BackupJobDependencies,
   type BackupAttempt,
 } from "../physical/backup";
+import { uploadBackupStream } from "../physical/upload";
 import { readManifestText } from "../physical/storedBackups";
-import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld } from "../physical/mysqld";
+import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld, type SqlResultRow } from "../physical/mysqld";
+import { createByteRateLimiter, type ByteRateLimiter } from "../physical/rateLimiter";
 import type { BackupObjectStore } from "../store/store";
 import { dumpAccounts } from "./accounts";
 import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
 import { restoreEventStatuses } from "./events";
 import { compressSchemaScript, verifyDumpSchema, type CompressedSchemaScript } from "./verifySchema";
+import {
+  LARGE_TABLE_BYTES,
+  ParallelSectionWriter,
+  chooseDumpSessionCount,
+  type SeparateRows,
+} from "./parallelDump";
 import { streamDatabaseDump, type DumpSourceServer } from "./read";
 import { startDumpSourceServer } from "./sourceServer";
 
@@ -59,7 +66,7 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     clients,
     signal: around.signal,
   });
-  const parts = files.flatMap((file) => file.parts);
+  const parts = files.flatMap((file) => file.sections.flat());
   const { clusterId, cluster, namespace, backup, source } = config;
   const manifest: DumpManifest = {
     format: 2,
@@ -78,7 +85,7 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     parts,
     administrators,
     lostDefiners,
-    files: files.map(({ what, parts: own }) => ({ ...what, parts: own.map(({ name }) => name) })),
+    files: files.map(({ what, sections }) => ({ ...what, parts: sections.flat().map(({ name }) => name) })),
   };
   return storeBackupManifest(manifest, work);
 }
@@ -87,23 +94,46 @@ async function dumpCopy(
   work: BackupAttempt<DumpJobConfig>,
   { program, options }: Pick<ClonedBackupSource, "program" | "options">,
 ): Promise<Contents & Pick<DumpManifest, "gtids">> {
-  const serving = { ...options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
+  const serving = {
+    ...options,
+    ...NON_DURABLE_MYSQLD_OPTIONS,
+    max_allowed_packet: "1G",
+    max_connections: "20",
+  };
   const { server, gtids } = await startDumpSourceServer(program, work.data, serving);
+  const { config, around } = work;
+  const ended = new AbortController();
+  const signal = AbortSignal.any([around.signal, ended.signal]);
+  const writer = new ParallelSectionWriter(chooseDumpSessionCount(config.parallel));
+  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
   try {
-    return { gtids, ...(await storeFiles(server, work)) };
+    return { gtids, ...(await storeFiles(server, { ...work, around: { ...around, signal }, writer, pace })) };
   } finally {
+    // After a failure, the other uploads must end before the backup's objects are deleted.
+    ended.abort();
+    await writer.settle();
     await server.kill();
   }
 }
 
 type DumpFileIdentity = Omit<DumpFile, "parts">;
 
+interface DumpUpload extends BackupAttempt<DumpJobConfig> {
+  readonly writer: ParallelSectionWriter;
+  /** All sections share the rate limit. */
+  readonly pace: ByteRateLimiter;
+}
+
+/** Complete only once the writer has been drained. */
 interface StoredDumpFile {
   readonly what: DumpFileIdentity;
-  readonly parts: readonly BackupPart[];
+  /** The parts of each section. */
+  readonly sections: (readonly BackupPart[])[];
   /** The uncompressed size. */
-  readonly bytes: number;
+  bytes: number;
 }
+
+const LARGE_TABLES_QUERY = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE data_length >= ${LARGE_TABLE_BYTES}`;
 
 interface Contents extends Pick<DumpManifest, "administrators" | "lostDefiners"> {
   readonly files: readonly StoredDumpFile[];
@@ -112,7 +142,7 @@ interface Contents extends Pick<DumpManifest, "administrators" | "lostDefiners">
 }
 
 /** Returns the files in the order in which they must be loaded. */
-async function storeFiles(server: JobMysqld, work: BackupAttempt<DumpJobConfig>): Promise<Contents> {
+async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<Contents> {
   const { config, around } = work;
   const [row] = await server.query("SELECT @@lower_case_table_names <> 0 ignored");
   const all = filterUserDatabases(await server.query(DATABASE_SIZES_QUERY));
@@ -123,37 +153,47 @@ async function storeFiles(server: JobMysqld, work: BackupAttempt<DumpJobConfig>)
   around.progress.phase("storing", total);
   const files: StoredDumpFile[] = [];
   const scripts: CompressedSchemaScript[] = [];
-  const store = async ({ what, read, readBare = read }: PendingFile): Promise<void> => {
+  const store = async ({ what, readBare, read = readBare }: PendingFile): Promise<void> => {
     files.push(await storeFile(what, read(), work));
     scripts.push(await compressSchemaScript(what, readBare()));
   };
   const names = wanted.map(({ name }) => name);
-  for (const pendingFile of planFiles(source, names)) await store(pendingFile);
+  const largeTables = await server.query(LARGE_TABLES_QUERY);
+  for (const pendingFile of planFiles(source, names, largeTables)) await store(pendingFile);
+  await work.writer.drain();
   // Accounts are dumped last, because the server accepts no new connections afterwards.
   const { accounts, grants, ...named } = await server.inOneSession((query) =>
     dumpAccounts(query, { databases: names, isBare: true }),
   );
-  await store({ what: { holds: "grants" }, read: () => streamText(grants) });
-  await store({ what: { holds: "accounts" }, read: () => streamText(accounts) });
+  await store({ what: { holds: "grants" }, readBare: () => streamText(grants) });
+  await store({ what: { holds: "accounts" }, readBare: () => streamText(accounts) });
   return { files: [...files.slice(-1), ...files.slice(0, -1)], scripts, ...named };
 }
 
 interface PendingFile {
   readonly what: DumpFileIdentity;
-  read(): AsyncIterable<Buffer>;
-  /** Reads the file without its rows, if it has any. */
-  readBare?(): AsyncIterable<Buffer>;
+  /** Reads the file without rows. */
+  readBare(): AsyncIterable<Buffer>;
+  /** Reads the file with its rows, if it has any. */
+  read?(): AsyncIterable<Buffer | SeparateRows>;
 }
 
-function planFiles(source: DumpSourceServer, names: readonly string[]): PendingFile[] {
+function planFiles(
+  source: DumpSourceServer,
+  names: readonly string[],
+  largeTables: readonly SqlResultRow[],
+): PendingFile[] {
   if (names.length === 0) return [];
   const databases = names.map((name) => ({
     what: { holds: "database", database: name } as const,
-    read: () => streamDatabaseDump(source, [name]),
+    read: () =>
+      streamDatabaseDump(source, [name], "rows", (table, readRows) =>
+        largeTables.some((one) => one["db"] === name && one["name"] === table) ? readRows : undefined,
+      ),
     readBare: () => streamDatabaseDump(source, [name], "frame"),
   }));
   return [
-    { what: { holds: "structure" }, read: () => streamDatabaseDump(source, names, "structure") },
+    { what: { holds: "structure" }, readBare: () => streamDatabaseDump(source, names, "structure") },
     ...databases,
   ];
 }
@@ -164,19 +204,21 @@ async function* streamText(text: string): AsyncGenerator<Buffer> {
 
 async function storeFile(
   what: DumpFileIdentity,
-  data: AsyncIterable<Buffer>,
-  work: BackupAttempt<DumpJobConfig>,
+  file: AsyncIterable<Buffer | SeparateRows>,
+  work: DumpUpload,
 ): Promise<StoredDumpFile> {
-  let bytes = 0;
-  const counted = async function* (): AsyncGenerator<Buffer> {
+  const stored: StoredDumpFile = { what, sections: [], bytes: 0 };
+  async function* countBytes(data: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of data) {
-      bytes += chunk.length;
+      stored.bytes += chunk.length;
       yield chunk;
     }
-  };
-  const parts = await uploadBackupStream(counted(), {
-    ...work,
-    nameOf: (number) => formatDumpPartName(what, number),
+  }
+  await work.writer.write(file, async (data, section) => {
+    stored.sections[section] = await uploadBackupStream(countBytes(data), {
+      ...work,
+      nameOf: (number) => formatDumpPartName(what, number, section),
+    });
   });
-  return { what, parts, bytes };
+  return stored;
 }

@@ -2,6 +2,7 @@
 import type { JobMysqld } from "../physical/mysqld";
 import { spawnMysqlClient, type MysqlClientConfig } from "./client";
 import { fillDumpSkeleton } from "./skeleton";
+import type { SeparateRows } from "./parallelDump";
 import { createTableRowDumper } from "./rows";
 import { readTableDefinition } from "./table";
 
@@ -29,13 +30,15 @@ export interface DumpSourceServer {
 
 /**
  * Streams the dump, so memory use does not depend on the size of the databases. Definers are preserved.
+ * @param separate may return a value that takes the place of a table's rows in the stream
  * @throws Error with MySQL's message
  */
-export async function* streamDatabaseDump(
+export async function* streamDatabaseDump<Separate = never>(
   { server, signal, clients }: DumpSourceServer,
   databases: readonly string[],
   scope: DumpScope = "rows",
-): AsyncGenerator<Buffer> {
+  separate?: (table: string, readRows: SeparateRows) => Separate | undefined,
+): AsyncGenerator<Buffer | Separate> {
   const clientConfig: MysqlClientConfig = { socket: server.socket, ...server.account, signal, clients };
   const client = spawnMysqlClient(clientConfig, "mysqldump", [
     ...[...OPTIONS, ...FLAGS_BY_SCOPE[scope]],
@@ -44,9 +47,19 @@ export async function* streamDatabaseDump(
   client.stdin.end();
   const rows = createTableRowDumper(clientConfig);
   try {
-    yield* fillDumpSkeleton(client.stdout as AsyncIterable<Buffer>, {
+    yield* fillDumpSkeleton<Buffer | Separate>(client.stdout as AsyncIterable<Buffer>, {
       table: (db, name) => server.inOneSession((query) => readTableDefinition(query, db, name)),
-      rows: (db, name, { columns }) => rows.dumpTable(db, name, columns),
+      rows(db, name, { columns }) {
+        const replacement = separate?.(name, async function* () {
+          const own = createTableRowDumper(clientConfig);
+          try {
+            yield* own.dumpTable(db, name, columns);
+          } finally {
+            own.close();
+          }
+        });
+        return replacement === undefined ? rows.dumpTable(db, name, columns) : [replacement];
+      },
     });
     const { code, complaints } = await client.ended;
     if (code !== 0)

@@ -7,10 +7,10 @@ import { splitByteLines } from "./lines";
 import { stripServerSpecificClauses } from "./portable";
 import type { DumpedTable } from "./table";
 
-export interface DumpTableReader {
+export interface DumpTableReader<Rows = Buffer> {
   /** @throws Error naming the table */
   table(db: string, name: string): Promise<DumpedTable>;
-  rows(db: string, name: string, table: DumpedTable): AsyncIterable<Buffer>;
+  rows(db: string, name: string, table: DumpedTable): AsyncIterable<Rows> | Iterable<Rows>;
 }
 
 const NAME = "`((?:[^`]|``)+)`";
@@ -24,10 +24,10 @@ const MODE = /^(\/\*!40101 SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='NO_AUTO_VALUE
 const CONDITION = "-- WHERE:  FALSE";
 
 /** @param skeleton mysqldump's output without rows */
-export async function* fillDumpSkeleton(
+export async function* fillDumpSkeleton<Rows = Buffer>(
   skeleton: AsyncIterable<Buffer>,
-  reader: DumpTableReader,
-): AsyncGenerator<Buffer> {
+  reader: DumpTableReader<Rows>,
+): AsyncGenerator<Buffer | Rows> {
   let db = "";
   let last: { readonly name: string; readonly table: DumpedTable } | undefined;
   let isProgram = false;

@@ -21,8 +21,6 @@ import type { JobProgressTracker } from "./progress";
 import { verifyCopiedData } from "./verify";
 import { uploadDataDirectory, type UploadContext } from "./upload";
 
-export { uploadBackupStream } from "./upload";
-
 export interface BackupJobDependencies {
   readonly store: BackupObjectStore;
   readonly progress: JobProgressTracker;

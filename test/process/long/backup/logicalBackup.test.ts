@@ -241,6 +241,38 @@ describe("a dump of selected databases", () => {
     });
   });
 
+  test("stores large tables in parts of their own, which load with the documented commands", async () => {
+    // The statistics decide which tables are large, so a few rows are enough.
+    const large = ["one", "two", "three"];
+    const admin = await connectAsSystem(primary, "shop");
+    for (const table of large) {
+      await admin.query(`CREATE TABLE ${table} (id INT PRIMARY KEY, name CHAR(36)) STATS_AUTO_RECALC=0`);
+      await admin.query(`INSERT INTO ${table} VALUES (1, UUID()), (2, UUID())`);
+    }
+    await admin.query("SET sql_log_bin=0");
+    await admin.query(
+      "UPDATE mysql.innodb_table_stats SET clustered_index_size = 5000 WHERE table_name IN (?)",
+      [large],
+    );
+    admin.destroy();
+    const { config, job } = dumpJob("22222223", {
+      databases: ["shop"],
+      source: { instance: primary.name, host: primary.host, port: LOOPBACK_PORTS.mysql, serves: "primary" },
+    });
+    await expectJobSuccess(job);
+    expect(listLeftoverFiles(join(getStore().path, config.path, "databases"))).toHaveLength(
+      2 * large.length + 1,
+    );
+    const lines = ["load all", "load one"].flatMap((mark) => readDocCommands(mark, "dumps.md"));
+    await inPlainServer(config.path, lines, async (connection) => {
+      expect(await readContentsWithChecksums(connection)).toEqual(await contents(primary, "shop"));
+    });
+    await primary.sql(`DROP TABLE ${large.map((table) => `shop.${table}`).join(", ")}`);
+    const data = join(cluster.directory, "sections");
+    const restore = prepareRestoreJobConfig(cluster, { store: getStore(), path: config.path, data, clients });
+    await expectJobSuccess(startBackupJobProcess(cluster.directory, "restore", restore));
+  }, 600_000);
+
   test("can be fetched from a volume with the documented commands", () => {
     const [programs, fetched] = ["kubectl", "fetched"].map((each) => join(cluster.directory, each));
     for (const folder of [programs, fetched]) mkdirSync(String(folder));
