@@ -40,7 +40,7 @@ interface Dataset {
   readonly size: number;
   /** The statements that grow the data from one size to another. */
   grow(from: number, to: number): Iterable<string>;
-  /** If set, this statement is followed by a differential backup. */
+  /** If set, this statement runs at the full size and is followed by a differential backup. */
   readonly change?: string;
   /** The tables whose checksums are compared. */
   listCheckedTables(size: number): readonly string[];
@@ -144,7 +144,7 @@ class ScaleRun {
     this.record("data files", "MiB", result.dataBytes / MIB);
     this.record("backup, stored", "MiB", result.storedBytes / MIB);
     await this.restore("restore", full);
-    if (change !== undefined) {
+    if (change !== undefined && this.size === this.dataset.size) {
       await loadWithoutLogs(primary, [change]);
       const differential = prepareBackupJobConfig(cluster, primary, {
         ...options,
