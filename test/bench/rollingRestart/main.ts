@@ -213,7 +213,7 @@ async function measure(cluster: FaultTestCluster, directory: string, jars: reado
     await run("switchover", (await cluster.primary()) ?? primary);
     await run("restart", primary);
     appendFileSync(
-      join(LOGS, "totals.md"),
+      join(LOGS, "totals.txt"),
       `After round ${round}:\n\n${formatMaintenanceTable(tallies)}\n\n`,
     );
   }
