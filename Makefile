@@ -180,6 +180,9 @@ bench-soak: $(DEPS) ## Write under CPU pressure, count false failovers and verif
 bench-overload: $(DEPS) ## Measure how a cluster behaves under overload ## N= LOAD=scale-out|large-commits
 	@N=$(N) LOAD=$(LOAD) $(TSX) test/bench/overload.ts
 
+bench-power-loss: $(DEPS) ## Measure the recovery from power cuts by data size; needs 35 GiB of disk (no sandbox) ## GIB=1,10 ROUNDS=3
+	@$(TSX) test/bench/powerLoss.ts
+
 bench-many-users: $(DEPS) ## Measure the time until many MySQLUsers are Ready, and their idle cost ## N=500 MINUTES=2
 	@N=$(N) MINUTES=$(MINUTES) $(TSX) test/bench/manyUsers.ts
 

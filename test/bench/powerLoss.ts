@@ -1,6 +1,6 @@
 /**
  * `make bench-power-loss`: measures how the recovery from real power cuts depends on the size of the data. It
- * keeps one three-member cluster per size, alternates between them, and needs 3.1 times their total on disk.
+ * keeps one three-member cluster per size, alternates between them, and needs 3.2 times their total on disk.
  */
 import { execFileSync } from "node:child_process";
 import { rmSync, statSync } from "node:fs";
@@ -14,7 +14,7 @@ import { createNetworkBridge } from "../faults/network";
 import { cutPower } from "../faults/powerCuts";
 import { buildPreloadShim } from "../faults/shim";
 import { readPositiveNumberFromEnv } from "../kit/command/environment";
-import { publishBenchmarkResult, summariseMeasurements, writeBenchmarkResult } from "../kit/command/result";
+import { summariseMeasurements } from "../kit/command/result";
 import { formatTextTable, reportCommandFailure } from "../kit/command/terminal";
 import { installMysqlPackage } from "../kit/process/mysqlPackage";
 import { createSeededRandom } from "../kit/random";
@@ -186,18 +186,6 @@ function report(clusters: readonly LoadedCluster[]): void {
       rows.map(({ row, n, p50, max }) => [row, n, p50, max].map(String)),
     ).join("\n"),
   );
-  const faults = 2 * ROUNDS * clusters.length;
-  // A missing update ends the run. Checksums and elections are checked by `make test-faults`, not here.
-  writeBenchmarkResult({
-    name: "power-loss",
-    seed: SEED,
-    rows,
-    lost: 0,
-    divergent: 0,
-    falseFailovers: 0,
-    faults,
-  });
-  publishBenchmarkResult("power-loss");
 }
 
 main()
