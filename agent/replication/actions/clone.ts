@@ -19,6 +19,7 @@ import { bootMysqld, bootMysqldForClone, removeDoublewriteFiles, resetServerUuid
 import { readCloneSample, updateCloneProgress } from "../../mysqld/cloneProgress";
 import { sleep } from "../../sleep";
 import { computeCloneLimitOptions } from "../cloneLimits";
+import { interruptBackupClone } from "../interruptBackup";
 import { queryPeerGtids } from "../peerMysqld";
 import type { MysqldServer } from "../../mysqld/server";
 import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../mysqld/session";
@@ -197,6 +198,7 @@ async function runClone(server: MysqldServer, action: CloneAction, last: RaftTer
   const ssl = options.paths.agentTls === undefined ? "" : " REQUIRE SSL";
   // After mysqld has dropped the old data, it pauses for as long as the user set.
   const { pause } = await session.row("SELECT @@clone_delay_after_data_drop pause");
+  if (options.isIntendedVoter?.() === true) await interruptBackupClone(options, donor);
   const backoff = { initialMs: server.limits.cloneStallMs, maxMs: MAX_STALL_MS };
   const stallMs = computeBackoffMs(backoff, server.stalledClones) + 1_000 * Number(pause);
   const ended = new AbortController();

@@ -7,6 +7,7 @@ import type { BackupJobConfig } from "../../../api/wire/backups";
 import { CLONE_MIB_PER_S } from "../../../api/mysql/clone";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { SEALED_KEYRING_FILE } from "../../../lib/keyring/volume";
+import { retryInterruptedClone } from "./cloneRetry";
 import { appendDiskFullHint } from "./diskErrors";
 import type { ReplicationCredentials, CloneDonor } from "./donor";
 import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS, type JobMysqldConfig } from "./mysqld";
@@ -34,17 +35,34 @@ export interface RemoteCloneRequest {
 }
 
 /**
- * Clones into `target`, which must not exist. @throws Error if the donor or the recipient fails, or the clone
+ * Clones into `target`, replacing its contents. @throws Error if the donor or the recipient fails, or the clone
  * stalls
  */
 export async function cloneIntoDirectory(target: string, input: RemoteCloneRequest): Promise<void> {
+  const { program, config, donor, progress } = input;
+  try {
+    await retryInterruptedClone({ donor, progress, signal: program.signal }, (interrupted) =>
+      cloneOnce(target, input, interrupted),
+    );
+  } catch (error) {
+    const cause = appendDiskFullHint(getErrorMessage(error));
+    throw new Error(`failed to clone ${config.source.instance}: ${cause}`, { cause: error });
+  }
+}
+
+async function cloneOnce(
+  target: string,
+  input: RemoteCloneRequest,
+  interrupted: Promise<never>,
+): Promise<void> {
   const { program, config, donor } = input;
   const recipientDatadir = join(config.scratch, "recipient");
   const options = { ...donor.options, ...donor.compared, ...NON_DURABLE_MYSQLD_OPTIONS };
   const plugins = [...new Set([...donor.plugins, "mysql_clone.so"])].join(";");
   let server: JobMysqld | undefined;
   try {
-    await rm(recipientDatadir, { recursive: true, force: true }); // A killed attempt may have left it.
+    // An earlier attempt may have left these.
+    for (const folder of [recipientDatadir, target]) await rm(folder, { recursive: true, force: true });
     await JobMysqld.initialise(program, recipientDatadir, options);
     server = await JobMysqld.start(program, recipientDatadir, { ...options, plugin_load_add: plugins });
     for (const [name, value] of Object.entries(buildCloneSettings(config)))
@@ -53,20 +71,18 @@ export async function cloneIntoDirectory(target: string, input: RemoteCloneReque
     const copying = server.query(buildCloneStatement(target, input));
     copying.catch(() => undefined);
     try {
-      await Promise.race([copying, donor.gone, watchProgress(server, input.progress, ended.signal)]);
+      await Promise.race([
+        copying,
+        donor.gone,
+        interrupted,
+        watchProgress(server, input.progress, ended.signal),
+      ]);
       // The copy is encrypted with the recipient's keys, not the donor's.
       if (program.encryption)
         await copyFile(join(recipientDatadir, SEALED_KEYRING_FILE), join(target, SEALED_KEYRING_FILE));
     } finally {
       ended.abort();
     }
-  } catch (error) {
-    throw new Error(
-      `failed to clone ${config.source.instance}: ${appendDiskFullHint(getErrorMessage(error))}`,
-      {
-        cause: error,
-      },
-    );
   } finally {
     await server?.kill();
     await rm(recipientDatadir, { recursive: true, force: true });

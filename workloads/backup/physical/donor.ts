@@ -38,6 +38,8 @@ export interface CloneDonor {
   readonly plugins: readonly string[];
   /** Rejects as soon as the donor becomes unavailable. */
   readonly gone: Promise<never>;
+  /** Opens another connection. */
+  connect(): Promise<Connection>;
   close(): void;
 }
 
@@ -54,8 +56,8 @@ export async function connectToCloneDonor(
 ): Promise<CloneDonor> {
   const { host, port, instance } = source;
   const ca = await readFile(join(tls, "ca.crt"));
-  try {
-    const connection = await createConnection({
+  const connect = (): Promise<Connection> =>
+    createConnection({
       host,
       port,
       user: account.username,
@@ -63,9 +65,11 @@ export async function connectToCloneDonor(
       ssl: { ca, verifyIdentity: source.isNamed === true },
       connectTimeout: CONNECT_TIMEOUT_MS,
     });
+  try {
+    const connection = await connect();
     const watched = watchLiveness(connection);
     try {
-      return { ...(await Promise.race([readDonorSettings(connection), watched.gone])), ...watched };
+      return { ...(await Promise.race([readDonorSettings(connection), watched.gone])), ...watched, connect };
     } catch (error) {
       watched.close();
       throw error;
@@ -100,7 +104,7 @@ async function readDonorSettings(connection: Connection): Promise<DonorSettings>
  * CLONE waits five minutes for a failed donor, and indefinitely after a network partition. A second
  * connection therefore pings the donor every two seconds.
  */
-function watchLiveness(connection: Connection): Pick<CloneDonor, "gone" | "close"> {
+export function watchLiveness(connection: Connection): Pick<CloneDonor, "gone" | "close"> {
   const pinging = new AbortController();
   const { signal } = pinging;
   const gone = new Promise<never>((_, reject) => {
