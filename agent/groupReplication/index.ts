@@ -3,6 +3,8 @@ import { rm } from "node:fs/promises";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { bootMysqld, bootMysqldForClone, openFenceSessions, removeDoublewriteFiles } from "../mysqld/boot";
+import { endClonesBlockingApplier } from "../mysqld/blockingClones";
+import { readCloneSample, updateCloneProgress } from "../mysqld/cloneProgress";
 import { closeMysqldToClients } from "../mysqld/gate";
 import type { ManagedMysqldOptions } from "../mysqld/options";
 import type { MysqlSession } from "../mysqld/session";
@@ -141,10 +143,22 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
       await this.server.session("observe").batch(GROUP_STATUS_QUERIES, QUERY_TIMEOUT_MS),
     );
     this.recordObservation(observation);
+    await this.watchClones(observation).catch(() => undefined);
     await this.counts.sampleIfDue().catch(() => undefined); // The next poll tries again.
     if (!observation.isMulti || observation.standing !== "in") return observation;
     this.leaderRow = await this.readLeaderRow("named", LEADER_ROW_TIMEOUT_MS).catch(() => this.leaderRow);
     return { ...observation, named: this.leaderRow };
+  }
+
+  /** Measures the clone that a joining member receives, and ends one that delays an elected member. */
+  private async watchClones({ standing, primary, uuid }: GroupObservation): Promise<void> {
+    const { server } = this;
+    const session = server.session("observe");
+    const sample = standing === "joins" ? await readCloneSample(session, server.runningPid) : undefined;
+    server.cloneProgress =
+      sample?.stage === undefined ? undefined : updateCloneProgress(server.cloneProgress, sample);
+    if (primary?.uuid === uuid && this.epoch === undefined)
+      await endClonesBlockingApplier((sql) => session.query(sql, QUERY_TIMEOUT_MS), server.options);
   }
 
   private async readLeaderRow(purpose: string, limitMs: number): Promise<GroupLeaderRow> {
@@ -411,6 +425,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     this.lastSnapshot = {};
     this.lag = UNKNOWN_REPLICATION_LAG;
     this.counts.reset();
+    this.server.cloneProgress = undefined;
   }
 
   private recordObservation(observation: GroupObservation): void {
