@@ -15,7 +15,7 @@ import { runUnloggedOnFencedServer } from "../mysqld/unlogged";
 import { MysqldUsageSampler } from "../replication/usageSampler";
 import { ManagedMysqld } from "../replication/managedMysqld";
 import { updateReplicationLag, UNKNOWN_REPLICATION_LAG } from "../replication/lag";
-import { waitForRunningStatements } from "../replication/actions/quiesce";
+import { drainPrimary } from "../replication/actions/quiesce";
 import { stopRemoteChannelForSwitchover } from "../replication/actions/remoteCluster";
 import { loadSiteDemotion, readSiteWriterRows, isReadOnlyBySiteRole } from "../site/rows";
 import { MYSQLD_RESTART_EXIT_CODE } from "../supervisor/protocol";
@@ -379,8 +379,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async holdClients(): Promise<void> {
-    // The switchover proceeds even if this fails, and then interrupts the remaining statements.
-    await waitForRunningStatements({ server: this.server, check: () => undefined }).catch(() => undefined);
+    await drainPrimary({ server: this.server, check: () => undefined });
   }
 
   async switchPrimary(uuid: string): Promise<void> {

@@ -34,7 +34,7 @@ export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) =>
   const { server, term } = context;
   // Open the sessions before writers are blocked. Any that fails here is opened on first use.
   await server.openSessions(PERSISTENT_SESSIONS_BY_ROLE.replica).catch(() => undefined);
-  await waitForRunningStatements(context);
+  await drainPrimary(context);
   await stopRemoteChannelForSwitchover(context);
   const begunAt = performance.now();
   for (let close = closeInOneBatch; ; close = closeStepwise) {
@@ -52,7 +52,7 @@ export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) =>
 };
 
 /** Pauses the proxies, and closes connections while they are idle. @throws only the error of `check` */
-export async function waitForRunningStatements({
+export async function drainPrimary({
   server,
   check,
 }: Pick<MysqldActionContext, "server" | "check">): Promise<void> {
