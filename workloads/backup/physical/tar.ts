@@ -102,6 +102,8 @@ async function writeEntries(
       sink = tar.entry({ name, size: bytes, mode: 0o640 }, (error) => (error ? reject(error) : resolve()));
     });
     taken.catch(() => undefined);
+    // A failed archive passes its error on to the open entry, where it would be an uncaught exception.
+    sink?.on("error", () => undefined);
     const file = readFile({ name, bytes, isDirectory });
     for await (const chunk of file) if (sink?.write(chunk) === false) await whileOpen(waitForDrain(sink));
     sink?.end(null);
