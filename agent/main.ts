@@ -8,6 +8,7 @@ import type { FencedInstance, ClusterIntent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { startAgent } from "./startup";
 import { writeClientOptions } from "./clientOptions";
+import { mayStoredObjectsReadInsertIds } from "./drain/insertIds";
 import { ReplicaDrain } from "./drain/replicaDrain";
 import { SwitchoverDrain } from "./drain/switchoverDrain";
 import { getPeerHost, readAgentEnv, type AgentEnv } from "./env";
@@ -264,6 +265,7 @@ function createClientRouting(
     proxies: holders,
     requestDrain: (peer, method) => requestPeerDrain(peers, peer, method),
     hasLongTransactions: () => mysql.findLongTransactions().then(Boolean, () => false),
+    needsInsertHolds: () => mayStoredObjectsReadInsertIds(mysql.about),
     maxLagMs: () => intent()?.maxLagMs ?? Infinity,
     onChange: () => publications.follow(),
     now,
@@ -292,7 +294,7 @@ function createClientRouting(
       const { offline, readOnly } = mysql.snapshot();
       return !mayWrite && role !== "unknown" && offline === false && readOnly === true;
     },
-    plansSwitchover: () => switchover.isPlanned(),
+    plansSwitchover: () => switchover.preparesProxies(),
   });
   const publications = withProxyNotifications(publisher, proxies);
   return { publisher, proxies, publications, clientDrain: { replica, switchover } };

@@ -18,6 +18,7 @@ const createState = () => ({
   isSupported: true,
   arePrepared: true,
   hasLongTransactions: false,
+  needsInsertHolds: false,
   endpoints: ["10.0.0.1"],
   stopped: false,
   offline: false,
@@ -63,6 +64,7 @@ describe("the drain before a switchover", () => {
         return sleep(2_000).then(() => state);
       },
       hasLongTransactions: () => Promise.resolve(state.hasLongTransactions),
+      needsInsertHolds: () => Promise.resolve(state.needsInsertHolds),
       maxLagMs: () => 10_000,
       onChange: () => undefined,
     });
@@ -81,6 +83,18 @@ describe("the drain before a switchover", () => {
   });
 
   test.each([
+    [false, "pending", true],
+    [true, true, false],
+  ])(
+    "involves the proxies only if no stored program reads insert IDs (%s)",
+    async (needsInsertHolds, result, prepares) => {
+      Object.assign(state, { arePrepared: false, needsInsertHolds });
+      const drain = createDrain();
+      expect([await resultAfter(0, drain.run()), drain.preparesProxies()]).toEqual([result, prepares]);
+    },
+  );
+
+  test.each([
     ["has no clients", { connections: 0 }],
     ["is the only reader", { readers: ["shop-1"] }],
     ["runs an older agent", { isSupported: false }],
@@ -93,6 +107,7 @@ describe("the drain before a switchover", () => {
     ["a proxy", { arePrepared: false }],
     ["a long transaction that began during the drain", { hasLongTransactions: true }],
   ])("waits a limited time for %s", async (_, change) => {
+    Object.assign(state, change, { hasLongTransactions: false });
     const running = createDrain().run("shop-1");
     Object.assign(state, change);
     expect(await resultAfter(MAX_SWITCHOVER_DRAIN_MS / 2, running)).toBe("pending");

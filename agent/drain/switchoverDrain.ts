@@ -32,8 +32,10 @@ export interface SwitchoverDrainDependencies {
   readonly requestDrain: (instance: string, method: "GET" | "POST") => Promise<DrainResponse>;
   /** Checks for work that a switchover should not interrupt. Never rejects. */
   readonly hasLongTransactions: () => Promise<boolean>;
+  /** True if sessions may depend on keeping their connection after an insert. Never rejects. */
+  readonly needsInsertHolds: () => Promise<boolean>;
   readonly maxLagMs: () => number;
-  /** Called when `isPlanned` or `readers` has changed. */
+  /** Called when `preparesProxies` or `readers` has changed. */
   readonly onChange: () => void;
   /** Monotonic ms. */
   readonly now: () => number;
@@ -46,6 +48,7 @@ interface SwitchoverPlan {
   expiresAt: number;
   /** The instance that is kept out of the read endpoints. */
   withdrawn?: string;
+  preparesProxies?: boolean;
 }
 
 export class SwitchoverDrain {
@@ -60,6 +63,11 @@ export class SwitchoverDrain {
     const { topology, now } = this.dependencies;
     const { epoch, leadership } = topology.member();
     return leadership === "open" && epoch === this.plan.epoch && now() < this.plan.expiresAt;
+  }
+
+  /** True while pooling proxies should detach their sessions. */
+  preparesProxies(): boolean {
+    return this.isPlanned() && this.plan?.preparesProxies === true;
   }
 
   isRunning(): boolean {
@@ -92,19 +100,21 @@ export class SwitchoverDrain {
   }
 
   private async drain(closing: string | undefined): Promise<boolean> {
-    const { topology, proxies, hasLongTransactions, onChange, now, log } = this.dependencies;
+    const { topology, proxies, hasLongTransactions, needsInsertHolds, onChange, now, log } =
+      this.dependencies;
     const startedAt = now();
     const plan: SwitchoverPlan = { epoch: topology.member().epoch, expiresAt: Infinity };
     const isCurrent = (): boolean => this.plan === plan && this.isPlanned();
     const mayWait = (limitMs: number): boolean => isCurrent() && now() - startedAt < limitMs;
     this.plan = plan;
-    onChange();
     const hadLongTransactions = hasLongTransactions();
+    plan.preparesProxies = !proxies.arePrepared() && !(await needsInsertHolds());
+    onChange();
     if (closing !== undefined)
       await this.drainTarget(plan, closing).catch((error: unknown) =>
         log.warn({ to: closing, error: getErrorMessage(error) }, "failed to drain the switchover target"),
       );
-    while (mayWait(PROXY_TIMEOUT_MS) && !proxies.arePrepared()) await sleep(POLL_MS);
+    while (plan.preparesProxies && mayWait(PROXY_TIMEOUT_MS) && !proxies.arePrepared()) await sleep(POLL_MS);
     // The caller has accepted the loss of earlier work, but not of work that began during the drain.
     if (now() - startedAt > LONG_WORK_POLL_MS && !(await hadLongTransactions))
       while (mayWait(MAX_SWITCHOVER_DRAIN_MS) && (await hasLongTransactions()))

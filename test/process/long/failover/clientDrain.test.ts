@@ -1,6 +1,7 @@
 /** Tests how real members drain their clients before a restart or a switchover. */
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { mayStoredObjectsReadInsertIds } from "../../../../agent/drain/insertIds";
 import { readEndpointSliceFile } from "../../../../agent/publish";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
@@ -132,3 +133,17 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)(
     });
   },
 );
+
+test.each([
+  ["PROCEDURE", "() SELECT Last_Insert_Id()"],
+  ["FUNCTION", "() RETURNS INT RETURN @@SESSION.IDENTITY"],
+  ["TRIGGER", "BEFORE UPDATE ON app.orders FOR EACH ROW SET @parent = LAST_INSERT_ID()"],
+  ["VIEW", "AS SELECT LAST_INSERT_ID() id"],
+])("the primary finds a %s that reads the ID of an insert", async (type, definition) => {
+  const primary = await cluster.waitForPrimary();
+  const mysqld = { runBatch: (statements) => Promise.all(statements.map((each) => primary.sql(each))) };
+  expect(await mayStoredObjectsReadInsertIds(mysqld)).toBe(false);
+  await primary.sql(`CREATE ${type} app.reader ${definition}`);
+  expect(await mayStoredObjectsReadInsertIds(mysqld)).toBe(true);
+  await primary.sql(`DROP ${type} app.reader`);
+});
