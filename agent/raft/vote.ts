@@ -110,7 +110,9 @@ export function onVoteRequest(state: RaftState, request: VoteRequest, input: Raf
  * action, `down` means only that mysqld is not known to be running (I8).
  */
 function votesWithoutSet(state: RaftState): boolean {
-  return isWitness(state) || (state.durable.abstain && state.mysqld === "down" && state.failures === 0);
+  // No receiver has run since a power loss, even if attempts to recover the data have failed.
+  const hasNoReceiver = state.failures === 0 || state.durable.recoverable === true;
+  return isWitness(state) || (state.durable.abstain && state.mysqld === "down" && hasNoReceiver);
 }
 
 /**

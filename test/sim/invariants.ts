@@ -407,8 +407,11 @@ export class InvariantChecker {
 
   /** I10: the same transactions in another order can give different data. */
   private checkExecutionOrder(member: string, leader: string): void {
-    const history = this.truth.mysqld(leader).volume.binlog;
-    const misplaced = this.truth.mysqld(member).volume.binlog.find((tx, at) => tx !== history[at]);
+    // A write on a replica that is elected before it is noticed reaches the other members later.
+    const listOrdered = (name: string) =>
+      this.truth.mysqld(name).volume.binlog.filter(({ kind }) => kind !== "foreign");
+    const history = listOrdered(leader);
+    const misplaced = listOrdered(member).find((tx, at) => tx !== history[at]);
     if (misplaced !== undefined) this.fail("I10", `${member} executed ${misplaced.gtid} out of order`);
   }
 }
