@@ -138,6 +138,7 @@ const getRecentAbortedClones = (
 /** A new leader may have what the previous one did not, so the member retries immediately. */
 export function resetCloneBackoff(state: RaftState): RaftState {
   const { refusedClones } = state;
+  if (state.durable.recoverable === true) return withDeadlines(state, { retry: undefined });
   if (refusedClones === undefined) return state;
   return withDeadlines({ ...state, refusedClones: { ...refusedClones, times: 0 } }, { retry: undefined });
 }

@@ -79,6 +79,19 @@ describe("recovery after a power loss", () => {
     expect(receiveHeartbeat(restart(), { receivable: false })[0].mysqld).toBe("down");
   });
 
+  test("after a failed attempt, the member can still vote, and retries at once with a new leader", () => {
+    const failure = {
+      type: "failed",
+      verb: "recoverData",
+      term: 1,
+      reason: "the leader is unreachable",
+    } as const;
+    const [failed] = step(receiveHeartbeat(restart())[0], failure, RAFT_STEP_INPUT);
+    expect(listSentMessages(receiveHeartbeat(failed)[1])).toMatchObject([{ canVote: true }]);
+    expect(receiveHeartbeat(failed)[0].mysqld).toBe("down");
+    expect(receiveHeartbeat(failed, { term: 9 })[0].mysqld).toBe("recovering");
+  });
+
   test("does not apply to a diverged member", () => {
     const diverged = restart({ quarantined: "aaaaaaaa-0000-0000-0000-000000000000:1" });
     expect(receiveHeartbeat(diverged)[0].mysqld).toBe("cloning");
