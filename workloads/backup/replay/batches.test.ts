@@ -48,7 +48,7 @@ test.each([
   [128, 64, "65280M", "32", "32000"],
 ])(
   "a replay with %d GiB and %d cores has a pool of %s, %s workers and %s open tables",
-  (gib, cores, pool, workers, tables) => {
+  (gib, cores, ...[pool, workers, tables]) => {
     expect(buildReplaySizeOptions(gib * 2 ** 30, cores)).toMatchObject({
       innodb_buffer_pool_size: pool,
       replica_parallel_workers: workers,
