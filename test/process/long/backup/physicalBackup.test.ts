@@ -348,7 +348,10 @@ async function assertAccounts(data: string): Promise<void> {
       password: "other-system",
     };
     const locked = "SELECT user name FROM mysql.user WHERE account_locked = 'Y' AND user NOT LIKE 'mysql.%'";
-    expect(await queryOnNewConnection(asSystem, locked)).toEqual([{ name: "root" }]);
+    expect(await queryOnNewConnection(asSystem, locked)).toEqual([
+      { name: "porpoise_link" },
+      { name: "root" },
+    ]);
     await expect(
       queryOnNewConnection({ ...asSystem, password: TEST_MYSQL_ACCOUNTS.system.password }, "DO 0"),
     ).rejects.toThrow(/Access denied/);
