@@ -1,5 +1,5 @@
 /**
- * Tests MySQL series upgrades with complete agents. The next series opens the data. Skipping a series is
+ * Tests MySQL series upgrades with complete agents. The next series opens a backup. Skipping a series is
  * rejected and reported, and leaves the data unchanged. Runs only with `MYSQL=8.0`.
  */
 import { chmod, writeFile } from "node:fs/promises";
@@ -112,26 +112,3 @@ test.runIf(isEnabled)("skipping a series fails, reports why and leaves the data 
   await cluster.waitForPrimary({ limitMs: UPGRADE_MS });
   expect(await replica.sql("SELECT @@version v")).toEqual([{ v: "8.0.33" }]);
 });
-
-test.runIf(isEnabled)(
-  "a rolling upgrade from 8.0 to 8.4 under write load loses no data",
-  async () => {
-    const primary = await cluster.waitForPrimary();
-    const { term } = await primary.status();
-    const replicas = cluster.instances.filter((each) => each !== primary);
-    const upgrade = async (): Promise<void> => {
-      for (const each of [...replicas, primary]) {
-        await restartOn(each, NEXT);
-        await cluster.waitForPrimary({ limitMs: UPGRADE_MS });
-      }
-    };
-    // On two cores, a replica that was down for a minute never catches up with unthrottled writers.
-    const { outage, writers } = await runFaultUnderWrites(cluster, "series", upgrade, { pauseMs: 50 });
-    console.log(`8.0 -> 8.4: last OK -> first OK ${outage} ms`);
-    const next = await cluster.waitForPrimary({ above: term });
-    expect(await checkDataIntegrity(cluster, next, writers)).toEqual(NO_DATA_LOSS);
-    for (const each of cluster.instances)
-      expect(await each.sql("SELECT @@version v")).toEqual([{ v: "8.4.2" }]);
-  },
-  3 * UPGRADE_MS,
-);

@@ -1,7 +1,7 @@
-/** Tests what the application account can do on a new cluster with default settings. */
+/** Tests a new cluster with default settings: what the application can do, and how accounts are stored. */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { LoopbackCluster, connectAsApplication } from "../../../kit/process/cluster";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable } from "../../writers";
@@ -64,4 +64,60 @@ test("the application's tables and routines are replicated", async () => {
       instance.name,
       async () => JSON.stringify(await instance.sql(count)) === '[{"tables":12,"routines":2}]',
     );
+});
+
+const SCRYPT_ACCOUNTS = [
+  "app:app",
+  "root:root",
+  "system:porpoise",
+  "system:porpoise_link",
+  "system:porpoise_repl",
+];
+
+test("every member stores account digests with scrypt", async () => {
+  const read = (slow: string): string =>
+    `SELECT name FROM porpoise.account WHERE name LIKE '%:%' AND digest ${slow} 'scrypt:%' ORDER BY name`;
+  for (const instance of cluster.instances) {
+    await waitUntil(
+      "its accounts",
+      async () => (await instance.sql(read("LIKE"))).length === SCRYPT_ACCOUNTS.length,
+    );
+    expect((await instance.sql(read("LIKE"))).map(({ name }) => name)).toEqual(SCRYPT_ACCOUNTS);
+    expect(await instance.sql(read("NOT LIKE"))).toEqual([]);
+  }
+});
+
+/** MD5() and SHA1() moved into a component in MySQL 9.6. */
+const DIGESTS = [
+  { md5: "0cc175b9c0f1b6a831c399e269772661", sha1: "86f7e437faa5a7fce15d1ddcb9eaeaea377667b8" },
+];
+
+async function asApplication(instance: LoopbackInstance, statement: string): Promise<unknown> {
+  const client = await instance.connect();
+  try {
+    return (await client.query(statement))[0];
+  } finally {
+    client.destroy();
+  }
+}
+
+test("MD5() and SHA1() work in queries and in views on every member", async () => {
+  const primary = await cluster.waitForPrimary();
+  expect(await asApplication(primary, "SELECT MD5('a') md5, SHA1('a') sha1")).toEqual(DIGESTS);
+  await asApplication(primary, "CREATE VIEW digests AS SELECT MD5('a') md5, SHA1('a') sha1");
+  for (const instance of cluster.instances)
+    await waitUntil(`the view on ${instance.name}`, async () => {
+      const rows = await instance.sql("SELECT md5, sha1 FROM app.digests");
+      return JSON.stringify(rows) === JSON.stringify(DIGESTS);
+    });
+});
+
+test("MD5() and SHA1() work on the new primary after a failover", async () => {
+  app.destroy();
+  const former = await cluster.waitForPrimary();
+  const { term } = await former.status();
+  process.kill(await former.mysqldPid(), "SIGKILL");
+  const next = await cluster.waitForPrimary({ above: term });
+  expect(next.name).not.toBe(former.name);
+  expect(await asApplication(next, "SELECT md5, sha1 FROM digests")).toEqual(DIGESTS);
 });
