@@ -1,6 +1,6 @@
 /**
  * Repeats the faults of test/faults on Kubernetes, with a real kubelet, Service and CNI, and clients that
- * only use the Service. Agent crashes, full outages, slow disks and clock jumps have their own files in this
+ * only use the Service. Agent crashes, full outages, slow disks and clock jumps are in other files in this
  * folder.
  */
 import { afterAll, beforeAll, describe, expect } from "vitest";

@@ -5,6 +5,7 @@ import { tagImageOnNodes } from "../../../../sandbox/images";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { getSandboxKubeClient, readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitUntil } from "../../../kit/waits";
+import { waitForRemainingObjects } from "../../leftovers";
 import { patchClusterSpec, readPrimaryStatus } from "../../members";
 import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
 
@@ -49,6 +50,7 @@ clusterTest(
     await applyCluster(SOLO, { instances: 1, deletion: { volumes: "delete" } });
     const original = await waitForNewPod();
     await waitUntilSettled();
+    expect(await readCondition("FaultTolerant")).toMatchObject({ status: "False", reason: "SingleInstance" });
     const withTag = (tag: string) => original.image.replace(/:[^:/]*$/, `:${tag}`);
 
     // The image is on no node, and the policy keeps the kubelet from contacting a registry.
@@ -72,6 +74,7 @@ clusterTest(
     expect((await waitForNewPod(recreated.uid)).image).toBe(withTag("other"));
     await waitUntilSettled();
     await deleteCluster(SOLO);
+    await waitForRemainingObjects(SOLO, []);
   },
   SOLO,
 );
