@@ -379,7 +379,7 @@ describe("a controller that watches one namespace", () => {
     expect(events.filter(({ objectRef }) => objectRef?.namespace === "outside")).toEqual([]);
   });
 
-  test("makes no denied request, and none cluster-wide except for its webhook configurations", () => {
+  test("makes no denied request, and none cluster-wide except for its webhooks and StorageClasses", () => {
     const events = filterByAccount(api.audit(), "pepr-porpoise-watcher");
     expect(listDeniedRequests(events)).toEqual([]);
     const elsewhere = events.filter(
@@ -388,6 +388,8 @@ describe("a controller that watches one namespace", () => {
     const clusterWide = new Set(elsewhere.map(({ objectRef }) => objectRef?.resource));
     for (const own of ["mutatingwebhookconfigurations", "validatingwebhookconfigurations"])
       clusterWide.delete(own);
+    // The controller checks that the volumes of new instances can be provisioned.
+    clusterWide.delete("storageclasses");
     expect([...clusterWide]).toEqual([]);
   });
 

@@ -41,6 +41,8 @@ export const UNEXERCISED_PERMISSIONS: Readonly<Record<string, string>> = {
   "pods create": "preflight checks apply only to scheduled pods, and the test has no nodes",
   "nodes list": "needed for preflight checks",
   "persistentvolumes get": "needed for preflight checks",
+  "porpoise.dev/mysqlrestores create": "needed when a former writer rejoins by cloning the promoted cluster",
+  "batch/jobs patch": "extends the deadline of a Job that has made progress for an hour",
   "batch/jobs list": "checks whether a Job still uses a bundle ConfigMap",
   "authorization.k8s.io/localsubjectaccessreviews create":
     "needed for a replica cluster or a clone in another namespace",

@@ -11,7 +11,7 @@ clusterTest("a switchover operation changes the primary and records its requeste
     const to = primary === "shop-0" ? "shop-1" : "shop-0";
     const at = Date.now();
     const { metadata, status } = await runExampleOperation("switchover", (text) =>
-      text.replace("to: shop-0", `to: ${to}`),
+      text.replace("type: switchover", `type: switchover, switchover: { to: ${to} }`),
     );
     checkWriteGap("MySQLOperation switchover", writers, at);
     expect(status?.result).toMatch(

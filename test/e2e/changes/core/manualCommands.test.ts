@@ -53,7 +53,12 @@ const PAGES: readonly Page[] = [
   { page: "backup.md", first: STORE, elsewhere: /s3:|"s3"|platform|2026|rebuild|delete mysqlcluster/ },
   { page: "archive.md" },
   { page: "dumps.md", elsewhere: /jq|zstd|sqlFrom|image=|import\.sed|--host/ },
-  { page: "deletion.md", first: ["cp examples/cluster.yaml shop.yaml"], elsewhere: /delete pvc|<id/ },
+  {
+    page: "deletion.md",
+    // The manifest must keep the ordinal that members.md has skipped.
+    first: ["cp examples/cluster.yaml shop.yaml", "echo 'spec: { skipOrdinals: [1] }' >> shop.yaml"],
+    elsewhere: /delete pvc|<id/,
+  },
 ];
 
 let directory: string;
@@ -87,7 +92,7 @@ function buildCommands(block: DocCodeBlock, about: string): string | undefined {
   return spec && `kubectl patch ${target} --type=merge --dry-run=server -p '${patch}'`;
 }
 
-/** Returns one error per failed block instead of throwing, so that later pages are still checked. */
+/** Returns one error per failed block instead of throwing, so that later blocks are still checked. */
 async function runPage({ page, about = CLUSTER, elsewhere, first = [] }: Page): Promise<string[]> {
   const errors: string[] = [];
   await runInUserShell(first, terminal());
@@ -122,18 +127,16 @@ async function expectApplicationAccess(hasOrders: boolean): Promise<void> {
 }
 
 describe("the commands in the manual", () => {
-  clusterTest(
-    "succeed when run page by page on one cluster",
-    async () => {
-      const [read, errors]: [string[], string[]] = [[], []];
-      for (const page of PAGES) {
-        errors.push(...(await runPage(page)));
-        read.push(page.page);
+  const accountsIndex = PAGES.findIndex(({ page }) => page === "accounts.md");
+  for (const [index, page] of PAGES.entries())
+    clusterTest(
+      `those of ${page.page} succeed and leave the cluster healthy`,
+      async () => {
+        const errors = await runPage(page);
+        expect.soft(errors.join("\n\n")).toBe("");
         await waitForHealthyCluster(SHOP, { deadlineMs: HEALTHY_TIMEOUT_MS });
-        await expectApplicationAccess(read.includes("accounts.md"));
-      }
-      expect(errors.join("\n\n")).toBe("");
-    },
-    SHOP,
-  );
+        await expectApplicationAccess(index >= accountsIndex);
+      },
+      SHOP,
+    );
 });

@@ -36,10 +36,6 @@ const COMMAND_MS = 800_000;
 /** Building Helm from source takes minutes. */
 const TOOLS_MS = 900_000;
 
-/** Returns the commands of a marked block, without the build, which has just run. */
-const readCommands = (mark: string): string[] =>
-  readDocCommands(mark).filter((line) => line !== "npx pepr build -i $PORPOISE_IMAGE");
-
 let path = "";
 /** An interrupted npx corrupts its cache, so each run uses a new one. */
 const npmCache = mkdtempSync(join(tmpdir(), "porpoise-npm-"));
@@ -71,7 +67,7 @@ const runShell = (line: string, env: Record<string, string> = {}): Promise<strin
 
 async function runDocumentedBlock(mark: string): Promise<string> {
   const printed = [];
-  for (const line of readCommands(mark)) printed.push(await runShell(line));
+  for (const line of readDocCommands(mark)) printed.push(await runShell(line));
   return printed.join("\n");
 }
 
@@ -166,7 +162,7 @@ describe("docs/install.md", () => {
   scenario("uninstall refuses while clusters exist, and leaves them running with CLUSTERS=keep", async () => {
     await expect(runDocumentedBlock("uninstall")).rejects.toThrow("Nothing was removed: 1 cluster");
     expect(await listInstalledObjects()).toContain("deployment.apps/pepr-porpoise");
-    const printed = await runShell(readCommands("uninstall").join("\n"), { CLUSTERS: "keep" });
+    const printed = await runShell(readDocCommands("uninstall").join("\n"), { CLUSTERS: "keep" });
     expect(printed).toContain(`To keep: MySQLCluster ${SHOP.namespace}/shop`);
     await waitFor(
       "the operator's objects to be deleted",

@@ -69,7 +69,7 @@ async function readRolloutMarker(): Promise<string> {
 const EXPECTED_SETTINGS = { token: "2", wait: "3600", slow: "2.000000", team: "ledger", memory: "2Gi" };
 
 async function readInstanceSettings({ name, ip = "" }: InstancePodSnapshot): Promise<object> {
-  const connection = await connectWithCredentials(await readApplicationCredentials(SHOP_CLUSTER), ip);
+  const connection = await connectWithCredentials(await readApplicationCredentials(SHOP_CLUSTER), ip, 5_000);
   try {
     const [[row]] = await connection.query<RowDataPacket[]>(
       "SELECT @@global.innodb_ft_min_token_size token, @@global.wait_timeout wait, @@global.long_query_time slow",
