@@ -1,11 +1,12 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { LABEL } from "../api/kinds/labels";
-import type { KubeWatchSource, KubeWatchListener } from "../lib/kube/port";
+import type { KubeListQuery, KubeWatchSource, KubeWatchListener } from "../lib/kube/port";
 import { WatchHealthTracker } from "../lib/kube/watchHealth";
 import * as capabilities from "./index";
 import { createPeprCapability } from "./core/installation/peprCapability";
 import { CONTROLLER_PERMISSIONS, describeWatches } from "./permissions";
 import { createWatchCache } from "./watching";
+import type { CapabilityDependencies } from "./capability";
 
 test("each kind has one mutating and two validating Pepr bindings, in the capability that owns it", () => {
   const actual = Object.values(capabilities)
@@ -39,6 +40,22 @@ test("the capabilities watch exactly the kinds that the controller has permissio
   );
   const watched = describeWatches().map(({ query }) => `${query.apiVersion} ${query.kind}`);
   expect(new Set(watched)).toEqual(new Set(permitted));
+});
+
+test("a resync of the backup capability lists the schedules once", async () => {
+  const kinds: string[] = [];
+  const list = async ({ kind }: KubeListQuery) => {
+    kinds.push(kind);
+    return [];
+  };
+  const dependencies = {
+    kube: { list },
+    clusters: {},
+    now: () => new Date(),
+  } as unknown as CapabilityDependencies;
+  for (const task of capabilities.backupCapability.setUp(dependencies).background ?? [])
+    await task.resync?.(new Date());
+  expect(kinds.filter((kind) => kind === "MySQLBackupSchedule")).toHaveLength(1);
 });
 
 test("a kind that several capabilities watch has one informer, and an event enqueues its cluster once", async () => {

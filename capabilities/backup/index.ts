@@ -73,8 +73,16 @@ export const backupCapability: CapabilityDefinition = {
       ],
       background: [
         { resync: (time) => sweepRestores({ kube, log, open: restores.open }, time) },
-        { resync: () => restoreTests.sweep().then(() => []) },
-        { resync: (time) => loops.sweep(time) },
+        {
+          // The two sweeps share one list of schedules. Backups are swept even if the first one fails.
+          async resync(time) {
+            await restoreTests.sweep().catch(async (error: unknown) => {
+              await loops.sweep(time);
+              throw error;
+            });
+            return loops.sweep(time, restoreTests.schedules);
+          },
+        },
       ],
       gauges: {
         backupHistory: (cluster) => book.summariseCluster(cluster),

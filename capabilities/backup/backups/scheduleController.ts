@@ -55,7 +55,7 @@ export class BackupScheduleController {
   }
 
   /** `backups` must be every MySQLBackup. */
-  async sweep(backups: readonly MySQLBackup[]): Promise<void> {
+  async sweep(backups: readonly MySQLBackup[], listed?: readonly Schedule[]): Promise<void> {
     const now = this.ports.now();
     const backupsBySchedule = new Map<string, MySQLBackup[]>();
     for (const backup of backups) {
@@ -63,7 +63,7 @@ export class BackupScheduleController {
       backupsBySchedule.set(key, [...(backupsBySchedule.get(key) ?? []), backup]);
     }
     const expected: ScheduledBackupExpectation[] = [];
-    for (const schedule of await this.loop.sweep()) {
+    for (const schedule of await this.loop.sweep(listed)) {
       const own = backupsBySchedule.get(getScheduleKey(schedule)) ?? [];
       const clock = tryParseSchedule(schedule);
       const since = clock && computeBackupOverdueCutoff(schedule, clock, now);

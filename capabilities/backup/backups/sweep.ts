@@ -16,6 +16,7 @@ import { LostSnapshotDetector } from "./lostSnapshots";
 import { defineBackupRemovalLoop } from "./removal";
 import { deleteBackupWithData, BackupScheduleController } from "./scheduleController";
 import { defineStoreHealthCheckLoop } from "./storeHealthCheck";
+import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
 
 type Backup = MySQLBackup & KubeObject;
 
@@ -37,8 +38,11 @@ export class BackupSweeper {
     this.lost = new LostSnapshotDetector(ports, settings, known.book);
   }
 
-  /** Returns the keys of the clusters that need a reconcile. */
-  async sweep(now: Date): Promise<readonly string[]> {
+  /** Returns the keys of the clusters that need a reconcile. Lists the schedules unless they are given. */
+  async sweep(
+    now: Date,
+    schedules?: readonly (MySQLBackupSchedule & KubeObject)[],
+  ): Promise<readonly string[]> {
     const { kube, log } = this.ports;
     const { open, book } = this.known;
     let all: readonly Backup[] = [];
@@ -59,7 +63,7 @@ export class BackupSweeper {
     );
     all.forEach((backup) => this.removals.enqueueIfDue(backup));
     await adoptRecreatedBackups(this.ports, all, this.known.getCluster);
-    await Promise.all([this.schedules.sweep(all), this.surveys.sweep(), this.lost.check(all)]);
+    await Promise.all([this.schedules.sweep(all, schedules), this.surveys.sweep(), this.lost.check(all)]);
     return keys;
   }
 

@@ -54,16 +54,16 @@ export class PerObjectController<O extends KubeObject> {
     this.queue.add(`${metadata.namespace ?? ""}/${metadata.name}`);
   }
 
-  /** Lists all objects, enqueues those that are due, and returns all of them. */
-  async sweep(): Promise<readonly O[]> {
+  /** Enqueues the objects that are due, and returns all objects. Lists them unless the caller just has. */
+  async sweep(listed?: readonly O[]): Promise<readonly O[]> {
     const { kind, trim } = this.kind;
-    const all = await this.ports.kube
-      .list<O>({ apiVersion: API_VERSION, kind, trim })
-      .catch((error: unknown) => {
+    const all =
+      listed ??
+      (await this.ports.kube.list<O>({ apiVersion: API_VERSION, kind, trim }).catch((error: unknown) => {
         // The CRD or its permissions may be missing in an installation from an earlier release.
         if (isUnknownKindError(error) || isForbiddenError(error)) return [];
         throw error;
-      });
+      }));
     all.forEach((object) => this.enqueueIfDue(object));
     return all;
   }
