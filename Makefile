@@ -208,7 +208,7 @@ bench-cost: $(DEPS) ## Compare throughput, commit latency and idle load with pla
 bench-topologies: $(DEPS) ## Run only the topology and proxy parts of bench-failover and bench-cost ## FORM_N=5 FORM_ROWS= ROUNDS=5 MS=4000
 	@$(TSX) test/bench/topologies.ts
 
-bench-controller: $(DEPS) ## Measure one controller with many clusters and simulated pods (no sandbox) ## SIZES=10,100,1000 MINUTES=1 (idle time per size)
+bench-controller: $(DEPS) ## Measure one controller with many clusters and simulated pods (no sandbox) ## SIZES=10,100,1000 MINUTES=1 (idle time per size) BASELINE=commit
 	@$(TSX) test/bench/controller/main.ts
 
 bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the effect on clients (no sandbox) ## GIB=1,3,10 SCALE=tables ONLY=replay

@@ -3,9 +3,13 @@
  * three-instance clusters, using a real API server and fake pods (test/kit/apiserver/fakeKubelet.ts). Each
  * size has MINUTES=1 of idle time and CHANGES=100 changes, and SEED selects the clusters to change. Writes
  * out/controller.json and docs/figures/controller.json.
+ *
+ * BASELINE=<commit> repeats the largest size with that commit's controller, on an API server of its own, and adds
+ * its rows and the ratios of the restart rows.
  */
 import {
   publishBenchmarkResult,
+  summariseMeasurements,
   writeBenchmarkResult,
   type BenchmarkResultRow,
 } from "../../kit/command/result";
@@ -28,6 +32,7 @@ const ADMISSION_MS = 8_000;
 async function main(): Promise<void> {
   const sizes = (process.env["SIZES"] || "10,100,1000").split(",").map(Number);
   const seed = readPositiveNumberFromEnv("SEED", 5);
+  const baseline = process.env["BASELINE"];
   const rows: BenchmarkResultRow[] = [];
   for (const size of sizes) {
     const options = {
@@ -35,7 +40,10 @@ async function main(): Promise<void> {
       quietMs: readPositiveNumberFromEnv("MINUTES", 1) * 60_000,
       changes: readPositiveNumberFromEnv("CHANGES", 100),
     };
-    rows.push(...(await measureAtSize(options, seed)));
+    const current = await measureAtSize(options, seed);
+    rows.push(...current);
+    if (baseline && size === Math.max(...sizes))
+      rows.push(...(await compareWithBaseline(current, options, { seed, baseline })));
   }
   rows.push(...computeGrowthRatios(rows, sizes));
   const path = writeBenchmarkResult({
@@ -51,20 +59,42 @@ async function main(): Promise<void> {
   printProgressLine(`${path}, docs/figures/controller.json`);
 }
 
+async function compareWithBaseline(
+  current: readonly BenchmarkResultRow[],
+  options: ControllerBenchmarkOptions,
+  { seed, baseline }: { readonly seed: number; readonly baseline: string },
+): Promise<BenchmarkResultRow[]> {
+  printProgressLine(`The controller of ${baseline}:`);
+  const released = await measureAtSize(options, seed, baseline);
+  const ratios = released
+    .filter(({ row }) => row.startsWith("restart"))
+    .flatMap(({ row, p50 }) => {
+      const values = current.filter((one) => one.row === row).map((one) => one.p50 / p50);
+      return summariseMeasurements(`ratio ${row}`, `of ${baseline}`, values);
+    });
+  printRows(ratios);
+  return [...released.map((one) => ({ ...one, row: `${baseline} ${one.row}` })), ...ratios];
+}
+
+function printRows(rows: readonly BenchmarkResultRow[]): void {
+  for (const { row, unit, n, p50, p99 } of rows)
+    printProgressLine(`${row.padEnd(52)} ${n > 1 ? `p50 ${p50}, p99 ${p99}, n ${n}` : p50} ${unit}`);
+}
+
 async function measureAtSize(
   options: ControllerBenchmarkOptions,
   seed: number,
+  release?: string,
 ): Promise<BenchmarkResultRow[]> {
   const { size } = options;
   const installation = await runTimedStep(
     `${size}: starting the API server, controller, webhooks and nodes`,
-    () => TestInstallation.start(size),
+    () => TestInstallation.start(size, { release }),
   );
   const rows: BenchmarkResultRow[] = [];
   const phase = async (name: string, work: () => Promise<BenchmarkResultRow[]>): Promise<void> => {
     const found = await runTimedStep(`${size}: ${name}`, work);
-    for (const { row, unit, n, p50, p99 } of found)
-      printProgressLine(`${row.padEnd(52)} ${n > 1 ? `p50 ${p50}, p99 ${p99}, n ${n}` : p50} ${unit}`);
+    printRows(found);
     rows.push(...found);
   };
   try {

@@ -14,6 +14,7 @@ import {
   getNumberedClusterKey,
   type TestInstallation,
 } from "../../kit/apiserver/installation";
+import type { AuditEvent } from "../../kit/apiserver/start";
 
 export interface ControllerBenchmarkOptions {
   readonly size: number;
@@ -42,7 +43,7 @@ async function forEachConcurrently(
   await Promise.all(Array.from({ length: parallel }, worker));
 }
 
-/** Creates the clusters, eight at a time, and waits until all are Ready. */
+/** Creates the clusters, eight at a time, and waits until the controller is idle. */
 export async function measureClusterCreation(
   installation: TestInstallation,
   { size }: ControllerBenchmarkOptions,
@@ -53,24 +54,58 @@ export async function measureClusterCreation(
     8,
     async (index) => void (await installation.kube.create(buildNumberedCluster(index))),
   );
-  await installation.waitForReadyClusters(size, 180_000 + size * 900);
+  await installation.waitForReadyClusters(size, 180_000 + size * 2_000);
   const after = installation.sampleUsage();
   const seconds = (after.at - before.at) / 1000;
   const calls = installation.listApiCalls(before, after, isOperatorRequest).length;
+  await installation.waitForCompletedCreation(size, 180_000 + size * 2_000);
+  const laterCalls = installation.listApiCalls(after, installation.sampleUsage(), isOperatorRequest).length;
+  await waitForIdleController(installation, size);
   return [
     ...summariseMeasurements(`until all are Ready/${size}`, "s", [seconds]),
     ...summariseMeasurements(`API calls to make one/${size}`, "calls", [calls / size]),
+    ...summariseMeasurements(`API calls until creation has finished/${size}`, "calls", [
+      (calls + laterCalls) / size,
+    ]),
     ...summariseMeasurements(`controller CPU to make one/${size}`, "ms", [
       (after.controller.cpuMs - before.controller.cpuMs) / size,
     ]),
   ];
 }
 
+/** Longer than the interval of the periodic reconciles. */
+const IDLE_WINDOW_MS = 35_000;
+
+const isWrite = ({ verb }: AuditEvent): boolean => !["get", "list", "watch"].includes(verb);
+
+/** Waits for a window in which nothing but status is written in the clusters' namespaces. */
+async function waitForIdleController(installation: TestInstallation, size: number): Promise<void> {
+  await waitFor(
+    "the controller to become idle",
+    { deadlineMs: 180_000 + size * 500, everyMs: 1 },
+    async () => {
+      const before = installation.sampleUsage();
+      await sleep(IDLE_WINDOW_MS);
+      const writes = installation
+        .listApiCalls(before, installation.sampleUsage(), isOperatorRequest)
+        .filter(isWrite)
+        .filter(
+          ({ objectRef }) =>
+            objectRef?.namespace !== "pepr-system" &&
+            objectRef?.namespace !== undefined &&
+            objectRef.subresource !== "status",
+        );
+      return writes.length === 0
+        ? { value: undefined }
+        : `${writes.length} writes, such as ${writes[0]?.requestURI}`;
+    },
+  );
+}
+
 export async function measureIdleController(
   installation: TestInstallation,
   { size, quietMs }: ControllerBenchmarkOptions,
 ): Promise<BenchmarkResultRow[]> {
-  await sleep(35_000); // Waits for one periodic reconcile after the last change.
   const before = installation.sampleUsage();
   const memory: number[] = [];
   for (const endMs = Date.now() + quietMs; Date.now() < endMs; await sleep(1_000))
@@ -78,7 +113,7 @@ export async function measureIdleController(
   const after = installation.sampleUsage();
   const seconds = (after.at - before.at) / 1000;
   const calls = installation.listApiCalls(before, after, isOperatorRequest);
-  const writes = calls.filter(({ verb }) => !["get", "list", "watch"].includes(verb));
+  const writes = calls.filter(isWrite);
   const perSecond = (count: number): number => count / seconds;
   const cpu = (from: number, to: number): number => ((to - from) / (after.at - before.at)) * 100;
   if (process.env["VERBOSE"] !== undefined) printTopApiCalls(calls);
@@ -180,11 +215,20 @@ async function timeConfigChange(
     8,
     async (index) => void (await kube.patch(buildClusterRef(index), patch)),
   );
-  // Polls each cluster separately, because listing them would load the API server more than the changes do.
+  await waitForChangedClusters(kube, count, 25);
+  return (Date.now() - from) / 1000;
+}
+
+/** Polls each cluster separately, because listing them would load the API server more than the changes do. */
+async function waitForChangedClusters(
+  kube: TestInstallation["kube"],
+  count: number,
+  everyMs: number,
+): Promise<void> {
   for (let index = 0; index < count; index++)
     await waitFor(
       `cluster ${getNumberedClusterKey(index)} to apply the change`,
-      { deadlineMs: 180_000, everyMs: 25 },
+      { deadlineMs: 180_000, everyMs },
       async () => {
         const cluster = await kube.get<MySQLCluster>(buildClusterRef(index));
         return cluster && isReadyAtCurrentGeneration(cluster)
@@ -192,7 +236,6 @@ async function timeConfigChange(
           : `the phase is ${cluster?.status?.phase}`;
       },
     );
-  return (Date.now() - from) / 1000;
 }
 
 /** Sends dry-run creations from `clients` concurrent clients through the mutating and validating webhooks. */
@@ -251,6 +294,7 @@ export async function measureControllerRestart(
   installation: TestInstallation,
   { size }: ControllerBenchmarkOptions,
 ): Promise<BenchmarkResultRow[]> {
+  const before = installation.sampleUsage();
   await installation.module.controller?.stop("SIGKILL");
   const changed = Math.max(1, Math.floor(size / 10));
   const patch = { spec: { failover: { electionTimeout: "4s" } } };
@@ -259,19 +303,37 @@ export async function measureControllerRestart(
     8,
     async (index) => void (await installation.kube.patch(buildClusterRef(index), patch)),
   );
+  // A restarted controller sends every agent its intent again.
+  const reached = new Set<string>();
+  const stopListening = installation.listen((message) => {
+    if (message.what === "intent") reached.add(message.key);
+  });
   const from = Date.now();
   await installation.module.restartController();
   const upMs = Date.now() - from;
-  const caughtUp = installation
-    .waitForReadyClusters(size, 180_000 + size * 500)
+  const caughtUp = waitForChangedClusters(installation.kube, changed, 200)
+    .then(() => installation.waitForReadyClusters(size, 180_000 + size * 500))
     .then(() => Date.now() - from);
   const options = { deadlineMs: 180_000 + size * 500, everyMs: 200 };
   const reconciled = waitFor("every cluster to be reconciled", options, async () => {
+    // The counter alone would count a repeated reconcile twice, and each scrape costs time for every cluster.
+    if (reached.size < size) return `the agents of ${reached.size} clusters were reached`;
     const count = await installation.countReconciles();
     return count >= size ? { value: Date.now() - from } : `${count} reconciles`;
   });
-  const [caughtUpMs, reconciledMs] = await Promise.all([caughtUp, reconciled]);
+  const [caughtUpMs, reconciledMs] = await Promise.all([caughtUp, reconciled]).finally(stopListening);
+  const after = installation.sampleUsage();
+  const calls = installation.listApiCalls(before, after, isOperatorRequest);
+  if (process.env["VERBOSE"] !== undefined) printTopApiCalls(calls);
   return [
+    ...summariseMeasurements(`restart: API calls/${size}`, "calls", [calls.length]),
+    ...summariseMeasurements(`restart: controller CPU/${size}`, "s", [after.controller.cpuMs / 1000]),
+    ...summariseMeasurements(`restart: API server CPU/${size}`, "s", [
+      (after.apiserver.cpuMs - before.apiserver.cpuMs) / 1000,
+    ]),
+    ...summariseMeasurements(`restart: CPU of the simulated agents/${size}`, "s", [
+      (after.nodes.cpuMs - before.nodes.cpuMs) / 1000,
+    ]),
     ...summariseMeasurements(`restart: the controller is up/${size}`, "s", [upMs / 1000]),
     ...summariseMeasurements(`restart: every cluster was looked at/${size}`, "s", [reconciledMs / 1000]),
     ...summariseMeasurements(`restart: what changed meanwhile is done/${size}`, "s", [caughtUpMs / 1000]),

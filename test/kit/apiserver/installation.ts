@@ -9,7 +9,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { HttpKubeClient } from "../../../lib/kube/client";
 import type { KubeObject } from "../../../lib/kube/objects";
-import { startOperatorProcesses, type OperatorProcesses } from "./module";
+import { bundlePeprModule, startOperatorProcesses, type OperatorProcesses } from "./module";
 import {
   installCrds,
   createKubeClientFromFile,
@@ -20,6 +20,8 @@ import {
 import { readProcessUsage, type ProcessResourceUsage } from "../cluster/usage";
 import { waitFor } from "../waits";
 import type { FakeKubeletMessage } from "./fakeKubeletMessage";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { extractRelease } from "../extractRelease";
 
 export const CLUSTERS_PER_NAMESPACE = 50;
 const getNumberedClusterNamespace = (index: number): string =>
@@ -42,6 +44,8 @@ export const buildNumberedCluster = (
 export interface TestInstallationOptions {
   /** Returns the URL at which the module reaches the API server, so that a test can insert a proxy. */
   readonly through?: (api: TestApiServer) => Promise<string>;
+  /** Runs the controller and the webhooks of this commit, with the CRDs and permissions of the checkout. */
+  readonly release?: string;
 }
 
 /** The address range of the fake pods depends on the PID, so that concurrent tests do not collide. */
@@ -52,6 +56,8 @@ export interface InstallationUsageSample {
   readonly controller: ProcessResourceUsage;
   readonly admission: ProcessResourceUsage;
   readonly apiserver: ProcessResourceUsage;
+  /** The process that simulates all nodes and agents. */
+  readonly nodes: ProcessResourceUsage;
   readonly agentRequests: number;
   readonly at: number;
   /** The size of the audit log in bytes. */
@@ -75,7 +81,10 @@ export class TestInstallation {
   }
 
   /** Starts all processes and creates enough namespaces for `size` clusters. */
-  static async start(size: number, { through }: TestInstallationOptions = {}): Promise<TestInstallation> {
+  static async start(
+    size: number,
+    { through, release }: TestInstallationOptions = {},
+  ): Promise<TestInstallation> {
     const api = await startApiServer({ audit: true, controllers: ["statefulset-controller"] });
     try {
       await installCrds(api.kubeconfig);
@@ -93,6 +102,8 @@ export class TestInstallation {
       const module = await startOperatorProcesses(api.kubeconfig, {
         webhooks: true,
         controller: true,
+        bundle:
+          release && (await bundlePeprModule(join(api.directory, "module.js"), extractRelease(release))),
         server: await through?.(api),
         env: { LOG_LEVEL: process.env["LOG_LEVEL"] ?? "info" },
       });
@@ -128,11 +139,29 @@ export class TestInstallation {
     });
   }
 
+  /**
+   * Waits until creation has finished, which is later than `Ready`: `count` system Secrets record that their
+   * cluster has had a primary, and no reconcile is waiting for a worker.
+   */
+  async waitForCompletedCreation(count: number, limitMs: number): Promise<void> {
+    const options = { deadlineMs: limitMs, everyMs: Math.max(500, count * 10) };
+    await waitFor(`the creation of ${count} clusters to finish`, options, async () => {
+      const secrets = await this.kube.list({ apiVersion: "v1", kind: "Secret", metadataOnly: true });
+      const done = secrets.filter(
+        ({ metadata }) => metadata.annotations?.[ANNOTATION.initialised] === "true",
+      );
+      if (done.length < count) return `${done.length} have finished`;
+      const metrics = await (await fetch(this.module.metrics)).text();
+      return /^porpoise_queue_depth 0$/m.test(metrics) ? { value: undefined } : "the work queue is not empty";
+    });
+  }
+
   sampleUsage(): InstallationUsageSample {
     return {
       controller: readProcessUsage(this.module.controller?.pid ?? 0),
       admission: readProcessUsage(this.module.admission?.pid ?? 0),
       apiserver: readProcessUsage(this.api.pids.apiserver),
+      nodes: readProcessUsage(this.kubelet.pid ?? 0),
       agentRequests: this.requests,
       at: Date.now(),
       log: statSync(join(this.api.directory, "audit.log")).size,

@@ -126,9 +126,9 @@ async function loadInstallManifests(): Promise<KubernetesManifest[]> {
 }
 
 /** Bundles the module into `target` and returns that path. Dependencies stay in node_modules. */
-export async function bundlePeprModule(target: string): Promise<string> {
+export async function bundlePeprModule(target: string, sourceDirectory = CHECKOUT_ROOT): Promise<string> {
   await bundleWith({
-    absWorkingDir: CHECKOUT_ROOT,
+    absWorkingDir: sourceDirectory,
     entryPoints: ["pepr.ts"],
     outfile: target,
     bundle: true,
