@@ -16,6 +16,7 @@ import type { MonitoringSpec } from "./exporter";
 import { findExporterBlocker } from "./exporterBlocker";
 import { PROMETHEUS_API_VERSION, buildPodMonitor, buildPrometheusRule } from "./prometheus";
 import type { UnwatchedObjectApplier } from "./unwatchedObjects";
+import { mayOwnObject } from "../core/run/cacheHints";
 
 const deploymentRef = (clusterName: string) => ({
   apiVersion: "apps/v1",
@@ -52,9 +53,10 @@ export async function reconcileMonitoring(
   unwatched: UnwatchedObjectApplier,
 ): Promise<Partial<ObservedClusterState>> {
   const { monitoring: wanted } = context.cluster.spec;
+  const isEnabled = wanted !== undefined && wanted.enabled !== false;
+  if (!isEnabled && !mayOwnObject(context, deploymentRef(context.name))) return {};
   const stored = await readOwnedObject<Deployment>(context, deploymentRef(context.name));
-  if (wanted !== undefined && wanted.enabled !== false)
-    return applyMonitoring(context, { wanted, stored, unwatched });
+  if (isEnabled) return applyMonitoring(context, { wanted, stored, unwatched });
   if (!stored) return {};
   const refs = [
     ...accountRefs(context),

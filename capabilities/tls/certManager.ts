@@ -133,7 +133,7 @@ export async function requestIssuerCertificate(
  */
 export async function deleteUnusedIssuerCertificate(context: ReconcileContext): Promise<void> {
   const { cluster, kube, applier, name } = context;
-  if (cluster.status?.observedGeneration === cluster.metadata.generation) return;
+  if (context.isNew || cluster.status?.observedGeneration === cluster.metadata.generation) return;
   const unwanted = buildCertManagerCertificate(context);
   try {
     await deleteIfOwnedByCluster(kube, toObjectRef(unwanted), name);

@@ -16,12 +16,19 @@ import { toCanonicalJson } from "../../api/kinds/sortedJson";
 import { parseQuantityNanos } from "../../api/kinds/quantity";
 import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "./objects";
 import { type DependentPods, type ForeignObject, findForeignObject } from "./foreign";
-import type { KubeClient } from "./port";
+import { KubeError, type KubeClient } from "./port";
 import { WebhookMutationTracker } from "./webhookMutations";
 import { getErrorMessage } from "../errorMessage";
+import { isDefinitiveApiRejection } from "./errors";
+import { overrideMethods } from "./wrap";
 
 /** Shorter than the periodic resync, so that each resync checks every object that has no watch. */
 const RECENTLY_APPLIED_MS = 25_000;
+/**
+ * No stored object has this version. An apply that requires it therefore conflicts with any existing object,
+ * but still creates a missing one (ADR 0073).
+ */
+const UNUSED_RESOURCE_VERSION = "9223372036854775807";
 
 export interface ObjectApplyFailure {
   readonly ref: KubeObjectRef;
@@ -37,6 +44,8 @@ export interface ObjectApplyOptions {
     object: KubeObject,
     unusable: readonly Pick<ForeignObject, "ref" | "dependents">[],
   ) => boolean;
+  /** The objects are unlikely to exist, so each is fetched only if an attempt to create it is rejected. */
+  readonly expectsAbsent?: boolean;
 }
 
 /** Some objects could not be applied. `foreign` lists the foreign objects that were also found. */
@@ -70,7 +79,7 @@ export class KubeObjectApplier {
    */
   async applyAll(
     objects: readonly KubeObject[],
-    { dependents = () => "no pod", isLeftOut = () => false }: ObjectApplyOptions = {},
+    { dependents = () => "no pod", isLeftOut = () => false, expectsAbsent = false }: ObjectApplyOptions = {},
   ): Promise<readonly ForeignObject[]> {
     const foreign: ForeignObject[] = [];
     const failed: ObjectApplyFailure[] = [];
@@ -81,7 +90,7 @@ export class KubeObjectApplier {
       );
       const tryApply = async (object: KubeObject) => {
         try {
-          const foreignObject = await this.applyOne(object, dependents(object));
+          const foreignObject = await this.applyOne(object, dependents(object), expectsAbsent);
           if (foreignObject) foreign.push(foreignObject);
         } catch (reason) {
           failed.push({ ref: toObjectRef(object), dependents: dependents(object), reason });
@@ -98,7 +107,11 @@ export class KubeObjectApplier {
     this.applied.delete(describeObjectRef(toObjectRef(object)));
   }
 
-  private async applyOne(object: KubeObject, dependents: DependentPods): Promise<ForeignObject | undefined> {
+  private async applyOne(
+    object: KubeObject,
+    dependents: DependentPods,
+    expectsAbsent: boolean,
+  ): Promise<ForeignObject | undefined> {
     const ref = toObjectRef(object);
     const key = describeObjectRef(ref);
     const desired = JSON.parse(JSON.stringify(object)) as KubeObject; // Drops undefined fields.
@@ -116,12 +129,29 @@ export class KubeObjectApplier {
       containsDesiredFields(found, marked) || this.rewritten.matchesLastApply(key, found, marked);
     if (isUpToDate(known)) return undefined;
     this.applied.delete(key);
-    const stored = known ?? (await this.kube.get<KubeObject>(ref));
-    const foreignObject = findForeignObject(stored, desired, dependents);
-    if (foreignObject) return foreignObject;
-    if (!isUpToDate(stored)) this.recordMutations(key, await this.kube.apply(marked), marked);
+    const isCreated = expectsAbsent && !known && (await this.tryCreate(key, marked));
+    if (!isCreated) {
+      const stored = known ?? (await this.kube.get<KubeObject>(ref));
+      const foreignObject = findForeignObject(stored, desired, dependents);
+      if (foreignObject) return foreignObject;
+      if (!isUpToDate(stored)) this.recordMutations(key, await this.kube.apply(marked), marked);
+    }
     this.applied.set(key, { hash, atMs: nowMs });
     return undefined;
+  }
+
+  /** Never changes an existing object. Unlike after a POST, a later apply can remove the fields that this sets. */
+  private async tryCreate(key: string, marked: KubeObject): Promise<boolean> {
+    const metadata = { ...marked.metadata, resourceVersion: UNUSED_RESOURCE_VERSION };
+    try {
+      this.recordMutations(key, await this.kube.apply({ ...marked, metadata }), marked);
+      return true;
+    } catch (error) {
+      if (error instanceof KubeError && error.status === 409) return false;
+      // An admission webhook may reject the change to a foreign object before the versions are compared.
+      if (isDefinitiveApiRejection(error)) return false;
+      throw error;
+    }
   }
 
   private recordMutations(key: string, result: KubeObject, marked: KubeObject): void {
@@ -137,6 +167,12 @@ export class KubeObjectApplier {
     }
   }
 }
+
+/** Returns an applier that sets `expectsAbsent` on every call. */
+export const expectAbsentObjects = (applier: KubeObjectApplier): KubeObjectApplier =>
+  overrideMethods(applier, {
+    applyAll: (objects, options) => applier.applyAll(objects, { ...options, expectsAbsent: true }),
+  });
 
 /** A RoleBinding is rejected until its Role exists, and a StatefulSet's pods need those permissions. */
 function groupIntoWaves(objects: readonly KubeObject[]): (readonly KubeObject[])[] {

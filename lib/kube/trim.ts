@@ -37,9 +37,11 @@ export function withoutThirdPartyMetadata(object: KubeObject): KubeObject {
   return { ...object, metadata: { ...metadata, ...filtered } };
 }
 
-/** Keeps a MySQLCluster's identity and phase. */
+/** Keeps a MySQLCluster's identity, generations and phase. */
 export function trimToClusterPhase(object: KubeObject): KubeObject {
-  return { ...trimToObjectIdentity(object), ...pickStatus(object, "phase") };
+  const identity = trimToObjectIdentity(object);
+  const metadata = { ...identity.metadata, ...pick(object.metadata, "generation") };
+  return { ...identity, metadata, ...pickStatus(object, "phase", "observedGeneration") };
 }
 
 /** Keeps a MySQLOperation's target cluster, progress and expiry. */

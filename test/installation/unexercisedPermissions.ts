@@ -22,6 +22,17 @@ export const UNEXERCISED_PERMISSIONS: Readonly<Record<string, string>> = {
       "required by OwnerReferencesPermissionEnforcement to restore an owner reference",
     ]),
   ),
+  ...Object.fromEntries(
+    [
+      "networking.k8s.io/networkpolicies",
+      "policy/poddisruptionbudgets",
+      "rbac.authorization.k8s.io/roles",
+      "rbac.authorization.k8s.io/rolebindings",
+    ].map((kind) => [
+      `${kind} get`,
+      "checks the owner if the name is taken, or before the object is added to an existing cluster",
+    ]),
+  ),
   ...justifyVerbs(
     "porpoise.dev/mysqlusers",
     ["create", "delete", "get"],

@@ -10,6 +10,7 @@ import { deleteOwnedObject } from "../../core/run/ownedObject";
 import type { ObservedArchiver } from "../../core/run/observedBackups";
 import { selectMembersRetainingBinlogs } from "./memberRetention";
 import { ensureArchiver, getArchiverDeploymentRef } from "./pod";
+import { mayOwnObject } from "../../core/run/cacheHints";
 
 /**
  * Runs after the members reconciler, because the members' free space decides which of them retain binary
@@ -20,7 +21,9 @@ export async function reconcileArchive(context: ReconcileContext): Promise<Parti
   const archiveConfig = resolveArchiveSettings(cluster.spec);
   // The archiver outlives the last instance pod, so that the final commits are archived.
   const rests = isStopRequested(cluster) && (observed.instances ?? []).every(({ pod }) => !pod);
-  if (!archiveConfig || rests) await deleteOwnedObject(context, getArchiverDeploymentRef(context));
+  const deployment = getArchiverDeploymentRef(context);
+  const isUnwanted = archiveConfig ? rests : mayOwnObject(context, deployment);
+  if (isUnwanted) await deleteOwnedObject(context, deployment);
   if (!archiveConfig || !initialised) return {};
   const { made, foreign = [], ...running } = rests ? {} : await ensureArchiver(context, archiveConfig);
   const found: ObservedArchiver = {

@@ -12,6 +12,7 @@ import type { KubeClient } from "../../../lib/kube/port";
 import type { DefaultedCluster } from "./cluster";
 import { decodeSecretValue } from "./secrets";
 import type { ControllerSettings } from "./settings";
+import type { KubeObjectCache } from "../../../lib/kube/cache";
 
 export interface ApplicationHosts {
   readonly front: string;
@@ -49,6 +50,7 @@ export function selectHostByCertificate(
 
 interface ApplicationHostContext {
   readonly kube: Pick<KubeClient, "get">;
+  readonly cache?: Pick<KubeObjectCache, "get" | "syncedIn">;
   readonly cluster: DefaultedCluster;
   readonly name: string;
   readonly namespace: string;
@@ -57,10 +59,13 @@ interface ApplicationHostContext {
 }
 
 export async function readApplicationHost(context: ApplicationHostContext): Promise<string> {
-  const { kube, cluster, name, namespace, settings, secrets } = context;
+  const { kube, cache, cluster, name, namespace, settings, secrets } = context;
   const hosts = buildApplicationHosts(name, namespace, settings);
   const service = resourceNames.service(name);
-  const stored = await kube.get<KubeObject>({ apiVersion: "v1", kind: "Service", namespace, name: service });
+  const ref = { apiVersion: "v1", kind: "Service", namespace, name: service };
+  // The applier determines the Service's owner from the same sources.
+  const cached = cache?.syncedIn(namespace) ? cache.get(ref) : undefined;
+  const stored = cached ?? (await kube.get<KubeObject>(ref));
   const ours = {
     name: service,
     labels: { [LABEL.cluster]: name },

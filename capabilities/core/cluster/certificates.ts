@@ -1,6 +1,6 @@
 /** Creates and parses X.509 certificates. All generated keys are ECDSA P-256. */
 import "reflect-metadata"; // Must be imported before x509, whose dependency injection needs it.
-import { createHash, webcrypto } from "node:crypto";
+import { createHash, webcrypto, X509Certificate as NativeCertificate } from "node:crypto";
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
@@ -193,7 +193,10 @@ export async function inspectCertificate(
   authorityPem: string,
 ): Promise<CertificateInfo | undefined> {
   const key = createHash("sha256").update(`${pem}\0${authorityPem}`).digest("hex");
-  const facts = certificateCache.get(key) ?? (await parseCertificate(pem, authorityPem));
+  const facts =
+    certificateCache.get(key) ??
+    parsePlainCertificate(pem, authorityPem) ??
+    (await parseAnyCertificate(pem, authorityPem));
   if (facts === undefined) return undefined;
   certificateCache.delete(key);
   certificateCache.set(key, facts);
@@ -203,7 +206,46 @@ export async function inspectCertificate(
   return facts;
 }
 
-async function parseCertificate(pem: string, authorityPem: string): Promise<CertificateInfo | undefined> {
+/** A name that consists of a common name without characters that need escaping. */
+const PLAIN_NAME = /^CN=\w[\w ./-]*$/;
+const PLAIN_ALTERNATIVE_NAME = /^(?:DNS|IP Address):([\w.*-]+)$/;
+/** The DER headers of 20-byte subject and authority key identifiers, which Node.js does not expose. */
+const KEY_IDENTIFIER_HEADERS = ["0603551d0e04160414", "0603551d23041830168014"];
+
+/**
+ * Parses a trusted certificate of the form that Porpoise issues, and returns undefined for any other. A restarted
+ * controller reads three for each cluster, and OpenSSL is much faster than the JavaScript parser.
+ */
+export function parsePlainCertificate(pem: string, authorityPem: string): CertificateInfo | undefined {
+  try {
+    const leaf = new NativeCertificate(pem);
+    const authority = pem === authorityPem ? leaf : new NativeCertificate(authorityPem);
+    const { subject, issuer, raw, validFrom, validTo } = leaf;
+    const entries = leaf.subjectAltName?.split(", ") ?? [];
+    const names = entries.flatMap((entry) => PLAIN_ALTERNATIVE_NAME.exec(entry)?.[1] ?? []);
+    const isPlain =
+      [subject, issuer].every((name) => PLAIN_NAME.test(name)) &&
+      names.length === entries.length &&
+      KEY_IDENTIFIER_HEADERS.every((header) => raw.includes(header, 0, "hex"));
+    if (!isPlain || !leaf.verify(authority.publicKey)) return undefined;
+    return {
+      subject,
+      issuer,
+      notBefore: new Date(validFrom),
+      notAfter: new Date(validTo),
+      names,
+      trusted: true,
+      identified: true,
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+export async function parseAnyCertificate(
+  pem: string,
+  authorityPem: string,
+): Promise<CertificateInfo | undefined> {
   try {
     const leaf = new X509Certificate(pem);
     const names = leaf.getExtension(SubjectAlternativeNameExtension)?.names.items ?? [];

@@ -25,6 +25,8 @@ export interface ObservedInstance {
   readonly group: MemberGroupName;
   /** The StatefulSet's replica count when the reconcile started. Absent if there is no StatefulSet. */
   readonly replicas?: number;
+  /** The StatefulSet of a wanted instance, before this reconcile applied it. */
+  readonly storedSet?: StatefulSet;
   /** The MySQLBackup from which the volume is being populated. The member has no pod until that finishes. */
   readonly fillsFrom?: string;
   /** The desired state of the pod and mysqld. Absent if the member is no longer in the spec. */

@@ -28,10 +28,9 @@ export async function readPreviousCluster(
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
   const kind = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
   const volumes = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace };
-  const [sets, claims] = await Promise.all([
-    kube.list<StatefulSet>({ ...kind, labels }),
-    kube.list<KubeObject>({ ...volumes, labels: { [LABEL.cluster]: name } }),
-  ]);
+  const sets = await kube.list<StatefulSet>({ ...kind, labels });
+  if (sets.length === 0) return undefined;
+  const claims = await kube.list<KubeObject>({ ...volumes, labels: { [LABEL.cluster]: name } });
   return reconstructPreviousCluster(cluster, { sets, claims }, settings.images.engine);
 }
 

@@ -148,6 +148,7 @@ function createPorts(
 ): ReconcileDependencies {
   return {
     kube,
+    cache,
     agents,
     // While a watch is down, the cache may be stale and must not be a reason to skip an apply.
     applier: new KubeObjectApplier(

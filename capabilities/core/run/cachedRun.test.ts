@@ -5,12 +5,14 @@ import { reconcileCluster } from "./reconcile";
 import { describeWatches } from "../../permissions";
 import { listCachedKinds } from "../../watching";
 import { CachedReconcileRunner } from "./cachedRun";
-import { FakeKube } from "../../../test/kit/controller/fakes";
+import { buildSampleCluster, FakeKube } from "../../../test/kit/controller/fakes";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
-import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import type { KubeListPage, KubeListQuery, KubeWatchSource, KubeWatchEvent } from "../../../lib/kube/port";
+import { buildClusterLabels } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
 
 /** A watch source that delivers changes only when the test calls `deliver`. */
 class ManualWatchSource implements KubeWatchSource {
@@ -36,8 +38,7 @@ class ManualWatchSource implements KubeWatchSource {
   }
 }
 
-async function createIdleCluster(world = new ClusterTestHarness(), spec: MySQLClusterSpec = {}) {
-  await world.createReadyCluster(spec);
+async function startCachedController(world = new ClusterTestHarness()) {
   const watched = new ManualWatchSource(world.kube);
   const cache = new KubeObjectCache(watched, [], {
     hooks: { changed: () => undefined, failed: () => undefined },
@@ -46,14 +47,6 @@ async function createIdleCluster(world = new ClusterTestHarness(), spec: MySQLCl
   });
   cache.start();
   expect(await cache.whenSynced(1_000)).toBe(true);
-  world.ports = {
-    ...world.ports,
-    applier: new KubeObjectApplier(
-      world.kube,
-      () => world.nowMs,
-      (ref) => cache.get(ref),
-    ),
-  };
   const resting = new CachedReconcileRunner(cache, reconcileCluster);
   const requests: string[] = [];
   const kube = new Proxy(world.kube, {
@@ -67,16 +60,28 @@ async function createIdleCluster(world = new ClusterTestHarness(), spec: MySQLCl
       };
     },
   });
-  const run = async () => {
-    world.nowMs += 30_000;
+  const applier = new KubeObjectApplier(
+    kube,
+    () => world.nowMs,
+    (ref) => cache.get(ref),
+  );
+  world.ports = { ...world.ports, cache, applier };
+  const run = async (afterMs = 30_000) => {
+    world.nowMs += afterMs;
     requests.length = 0;
     await resting.run({ ...world.ports, kube }, "retail/shop");
     return [...requests];
   };
-  await run();
-  await run();
-  watched.deliver();
   return { world, watched, cache, run, resting };
+}
+
+async function createIdleCluster(world = new ClusterTestHarness(), spec: MySQLClusterSpec = {}) {
+  await world.createReadyCluster(spec);
+  const controller = await startCachedController(world);
+  await controller.run();
+  await controller.run();
+  controller.watched.deliver();
+  return controller;
 }
 
 /** Sets the number of executed transactions on all members. */
@@ -172,6 +177,81 @@ test("bypasses the cache when a list returns another version of the cluster", as
   resting.verify(world.kube.all("MySQLCluster"), world.nowMs + 30_000);
   expect(await run()).toContain("patchStatus");
   expect(world.listStatefulSetNames()).toHaveLength(5);
+  cache.stop();
+});
+
+test("uses the cache once it has the version that a list returned", async () => {
+  const { world, watched, resting, run, cache } = await createIdleCluster();
+  world.kube.put(world.cluster());
+  resting.verify(world.kube.all("MySQLCluster"), world.nowMs + 30_000);
+  watched.deliver();
+  expect(await run()).toEqual([]);
+  cache.stop();
+});
+
+test("creates a cluster within its budget of API requests, and makes none for the resulting events", async () => {
+  const { world, watched, run, cache } = await startCachedController();
+  const countRequests = async () => {
+    watched.deliver();
+    return (await run(100)).length;
+  };
+  world.kube.put(buildSampleCluster());
+  const objects = await countRequests();
+  world.syncStatefulSets();
+  const pods = await countRequests();
+  world.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  const primary = await countRequests();
+  expect(world.cluster().status?.phase).toBe("Ready");
+  // The budget until Ready is 65, of which admission uses four.
+  expect(objects + pods + primary).toBeLessThanOrEqual(61);
+  expect(await countRequests()).toBeLessThanOrEqual(8); // Annotates the system Secret.
+  expect(await countRequests()).toBe(0);
+  cache.stop();
+});
+
+test.each([
+  { lag: "the MySQLCluster is stale", isDelivered: false },
+  { lag: "an intent must be sent", isDelivered: true },
+])("reads from the API server just after a write if $lag", async ({ isDelivered }) => {
+  const { world, resting, watched, run, cache } = await createIdleCluster();
+  const cluster = world.cluster();
+  world.kube.put({ ...cluster, status: { ...cluster.status, image: "outdated" } } as MySQLCluster);
+  // This bypass covers only the next reconcile.
+  resting.verify(world.kube.all("MySQLCluster"), world.nowMs + 25_050);
+  expect(await run()).toContain("patchStatus");
+  if (isDelivered) {
+    watched.deliver();
+    expect(await run(100)).toEqual([]);
+    world.ports.lastIntentByPod.clear();
+  }
+  expect(await run(100)).toContain("get");
+  cache.stop();
+});
+
+test.each([
+  ["networking.k8s.io/v1", "NetworkPolicy", resourceNames.networkPolicy("shop")],
+  ["apps/v1", "Deployment", resourceNames.binlog("shop")],
+  ["apps/v1", "Deployment", resourceNames.link("shop")],
+  ["v1", "Service", "shop-obsolete"],
+])("deletes an obsolete %s %s %s once the watch reports it", async (apiVersion, kind, name) => {
+  const { world, watched, run, cache } = await createIdleCluster();
+  const labels = buildClusterLabels("shop", "service");
+  world.kube.put({ apiVersion, kind, metadata: { name, namespace: "retail", labels } });
+  watched.deliver();
+  await run();
+  expect(world.listDeleteCalls(kind)).toEqual([`delete ${kind} retail/${name}`]);
+  cache.stop();
+});
+
+test("keeps the Service of a disabled proxy whose Deployment the watch has not reported", async () => {
+  const { world, watched, run, cache } = await createIdleCluster();
+  const labels = buildClusterLabels("shop", "service");
+  const metadata = { name: resourceNames.proxy("shop"), namespace: "retail", labels };
+  world.kube.put({ apiVersion: "v1", kind: "Service", metadata });
+  watched.deliver();
+  world.kube.put({ apiVersion: "apps/v1", kind: "Deployment", metadata });
+  expect(await run()).toContain("list");
+  expect(world.listDeleteCalls("Service")).toEqual([]);
   cache.stop();
 });
 

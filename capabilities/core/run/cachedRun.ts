@@ -3,14 +3,15 @@
  * attempts a write, it is discarded and repeated against the API server, so that stale data never causes a
  * write, a deletion or an agent action. Only volatile status values are written directly.
  */
-import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import { KubeObjectApplier } from "../../../lib/kube/apply";
 import type { KubeObjectCache } from "../../../lib/kube/cache";
 import type { AgentClient } from "../../../lib/agentClient/client";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
 import type { ReconcileResult } from "./queue";
-import type { ReconcileDependencies } from "./dependencies";
+import { getQueueKey, type ReconcileDependencies } from "./dependencies";
 import { overrideKubeMethods } from "../../../lib/kube/wrap";
 import type { ReconcileMetricsRecorder } from "./runReconcilers";
 import { isRoutineStatusUpdate } from "./status/throttle";
@@ -23,8 +24,15 @@ const CACHE_SYNC_TIMEOUT_MS = 20_000;
 
 type ReconcileFunction = (ports: ReconcileDependencies, key: string) => Promise<ReconcileResult | undefined>;
 
+interface CacheBypass {
+  readonly untilMs: number;
+  /** The cache may be tried earlier if it has this resourceVersion of the MySQLCluster. */
+  readonly version?: string | undefined;
+}
+
 export class CachedReconcileRunner {
-  private readonly busyUntilMs = new Map<string, number>();
+  private readonly uncachedRuns = new Map<string, CacheBypass>();
+  private readonly missedVersions = new Map<string, CacheBypass>();
   private readonly started: Promise<boolean>;
 
   constructor(
@@ -35,15 +43,16 @@ export class CachedReconcileRunner {
   }
 
   /**
-   * Bypasses the cache for each listed cluster whose cached version differs, which makes up for a lost watch
+   * Bypasses the cache for each listed cluster while its cached version differs, which makes up for a lost watch
    * event.
    */
   verify(listed: readonly KubeObject[], nowMs: number): void {
-    for (const { apiVersion, kind, metadata } of listed) {
-      const { name, namespace, resourceVersion } = metadata;
-      const known = this.cache.get({ apiVersion, kind, name, namespace });
-      if (known?.metadata.resourceVersion === resourceVersion) continue;
-      this.busyUntilMs.set(`${namespace ?? ""}/${name}`, nowMs + CACHE_BYPASS_MS);
+    this.missedVersions.clear();
+    for (const cluster of listed) {
+      const key = getQueueKey(cluster);
+      const version = cluster.metadata.resourceVersion;
+      if (!this.hasVersion(key, version))
+        this.missedVersions.set(key, { untilMs: nowMs + CACHE_BYPASS_MS, version });
     }
   }
 
@@ -52,17 +61,41 @@ export class CachedReconcileRunner {
     await this.started;
     const nowMs = ports.now().getTime();
     const [namespace] = key.split("/");
-    if (this.cache.syncedIn(namespace) && nowMs >= (this.busyUntilMs.get(key) ?? 0)) {
-      const attempt = new ReadOnlyReconcile(ports, this.cache);
+    const [uncached, missed] = [this.uncachedRuns.get(key), this.missedVersions.get(key)].map((bypass) =>
+      bypass && nowMs < bypass.untilMs ? bypass : undefined,
+    );
+    const isCaughtUp = [uncached, missed].every((bypass) => !bypass || this.hasVersion(key, bypass.version));
+    if (this.cache.syncedIn(namespace) && isCaughtUp) {
+      // Other kinds may still lag behind a recent uncached reconcile, whose intent must not be replaced.
+      const attempt = new ReadOnlyReconcile(ports, this.cache, { maySendIntents: !uncached });
       const outcome = await settle(this.reconcile(attempt.ports, key));
       if (!attempt.mustWrite) {
-        this.busyUntilMs.delete(key);
+        if (!uncached) this.uncachedRuns.delete(key);
         attempt.flushMetrics();
         return outcome();
       }
     }
-    this.busyUntilMs.set(key, nowMs + CACHE_BYPASS_MS);
-    return this.reconcile({ ...ports, kube: withCacheUpdates(ports.kube, this.cache) }, key);
+    return this.runUncached(ports, key, nowMs + CACHE_BYPASS_MS);
+  }
+
+  private async runUncached(ports: ReconcileDependencies, key: string, untilMs: number) {
+    this.uncachedRuns.set(key, { untilMs });
+    let version: string | undefined;
+    const kube = withResponseListener(ports.kube, (object) => {
+      this.cache.remember(object);
+      if (object.kind === MYSQLCLUSTER_KIND && getQueueKey(object) === key)
+        version = object.metadata.resourceVersion;
+    });
+    const result = await this.reconcile({ ...ports, kube }, key);
+    // If nothing is pending, the next reconciles are usually caused by the watch events of these writes.
+    if (result === undefined) this.uncachedRuns.set(key, { untilMs, version });
+    return result;
+  }
+
+  private hasVersion(key: string, version: string | undefined): boolean {
+    const [namespace, name = ""] = key.split("/");
+    const cached = this.cache.get({ apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, namespace, name });
+    return version !== undefined && cached?.metadata.resourceVersion === version;
   }
 }
 
@@ -78,14 +111,16 @@ async function settle<T>(work: Promise<T>): Promise<() => T> {
   }
 }
 
-/** Wraps the client so that its responses update the cache. */
-function withCacheUpdates(kube: KubeClient, cache: KubeObjectCache): KubeClient {
-  const noted = <T extends KubeObject | undefined>(object: T): T => {
-    cache.remember(object);
+/** Wraps the client so that the listener sees every object that the API server returns. */
+function withResponseListener(kube: KubeClient, listener: (object: KubeObject) => void): KubeClient {
+  const noted = <T extends KubeObject | undefined | false>(object: T): T => {
+    if (object) listener(object);
     return object;
   };
   return overrideKubeMethods(kube, {
     apply: async (object) => noted(await kube.apply(object)),
+    create: async (object) => noted(await kube.create(object)),
+    patchStatus: async (ref, status, version) => noted(await kube.patchStatus(ref, status, version)),
     get: async <T extends KubeObject>(ref: KubeObjectRef) => noted(await kube.get<T>(ref)),
     list: async <T extends KubeObject>(query: KubeListQuery) => (await kube.list<T>(query)).map(noted),
     patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) =>
@@ -110,6 +145,7 @@ export class ReadOnlyReconcile {
   constructor(
     private readonly real: ReconcileDependencies,
     private readonly cache: KubeObjectCache,
+    private readonly options = { maySendIntents: true },
   ) {
     const kube = this.kube();
     this.ports = {
@@ -138,7 +174,7 @@ export class ReadOnlyReconcile {
 
   private kube(): KubeClient {
     const refuse = async (what: string): Promise<never> => this.refuse(what);
-    const real = withCacheUpdates(this.real.kube, this.cache);
+    const real = withResponseListener(this.real.kube, (object) => this.cache.remember(object));
     const reads: Pick<KubeClient, "get" | "list"> = {
       get: async <T extends KubeObject>(ref: KubeObjectRef) => {
         const known = this.cache.get(ref);
@@ -186,7 +222,9 @@ export class ReadOnlyReconcile {
         if (name !== "putIntent") return () => refuse(`call ${String(name)} on an agent`);
         return (...args: Parameters<AgentClient["putIntent"]>) => {
           const intent: ClusterIntent = args[2];
-          return intent.initialised ? target.putIntent(...args) : refuse("send an intent");
+          return intent.initialised && this.options.maySendIntents
+            ? target.putIntent(...args)
+            : refuse("send an intent");
         };
       },
     });

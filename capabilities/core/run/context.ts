@@ -9,6 +9,7 @@ import type { KubernetesMetadata, Secret } from "../../../lib/kube/objects";
 import type { DisruptionGuard } from "./disruption";
 import type { ObservedClusterState } from "./observed";
 import type { KubeClient } from "../../../lib/kube/port";
+import type { CacheReader } from "./clusterLookup";
 
 export interface ReconcileContext {
   readonly cluster: DefaultedCluster;
@@ -20,11 +21,15 @@ export interface ReconcileContext {
   readonly initialised: boolean;
   /** The IDs that the cluster had before recoveries from quorum loss, oldest first. */
   readonly formerClusterIds: readonly string[];
+  /** This reconcile assigned the cluster ID and found no data volume. */
+  readonly isNew?: boolean;
   readonly now: Date;
   readonly settings: ControllerSettings;
   /** The cluster's Secrets by name, as read at the start of the reconcile. */
   readonly secrets: ReadonlyMap<string, Secret>;
   readonly kube: KubeClient;
+  /** The watch cache, which may be stale (cacheHints.ts). */
+  readonly cache?: CacheReader;
   readonly applier: KubeObjectApplier;
   readonly agents: AgentClient;
   /**

@@ -153,14 +153,18 @@ export class ClusterController {
     }
   }
 
-  /** The first resync enqueues all clusters immediately. */
+  /** The first resync enqueues all clusters immediately, and first those that changed while no controller ran. */
   private enqueueAll(clusters: readonly MySQLCluster[]): void {
-    const gapMs = this.hasSwept ? RESYNC_SPREAD_MS / clusters.length : 0;
-    clusters.forEach((cluster, index) => {
-      const enqueue = (): void => this.queue.add(getQueueKey(cluster), "routine");
-      if (gapMs === 0) enqueue();
-      else setTimeout(enqueue, index * gapMs).unref();
-    });
+    const enqueue = (cluster: MySQLCluster): void => this.queue.add(getQueueKey(cluster), "routine");
+    if (this.hasSwept) {
+      const gapMs = RESYNC_SPREAD_MS / clusters.length;
+      clusters.forEach((cluster, index) => setTimeout(enqueue, index * gapMs, cluster).unref());
+      return;
+    }
+    const hasChanged = ({ metadata, status }: MySQLCluster) =>
+      status?.observedGeneration !== metadata.generation;
+    clusters.filter(hasChanged).forEach((cluster) => this.queue.add(getQueueKey(cluster), "news"));
+    clusters.filter((cluster) => !hasChanged(cluster)).forEach(enqueue);
   }
 
   private async resyncRecords(): Promise<void> {

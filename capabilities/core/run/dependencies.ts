@@ -9,6 +9,7 @@ import type { ControllerLogger } from "../../../lib/kube/log";
 import type { Reconciler } from "./reconciler";
 import type { ReconcileMetricsRecorder } from "./runReconcilers";
 import type { KubeClient } from "../../../lib/kube/port";
+import type { CacheReader } from "./clusterLookup";
 
 /**
  * Runs the admission rules again, in case the webhook was down. With `previous`, the update rules run too.
@@ -20,6 +21,8 @@ export type ClusterValidator = (
 
 export interface ReconcileDependencies {
   readonly kube: KubeClient;
+  /** The watch cache, which may be stale (cacheHints.ts). */
+  readonly cache?: CacheReader;
   readonly agents: AgentClient;
   readonly applier: KubeObjectApplier;
   readonly settings: ControllerSettings;

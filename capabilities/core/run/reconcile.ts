@@ -52,6 +52,9 @@ import { writeClusterStatus } from "./writeStatus";
 import type { KubeClient } from "../../../lib/kube/port";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { formatCount } from "../../../lib/formatCount";
+import { expectAbsentObjects } from "../../../lib/kube/apply";
+import type { ReconcileContext } from "./context";
+import { withSharedStatefulSetList } from "./sharedStatefulSetList";
 
 /** Throws the reconcilers' errors only after writing the status, so that the work queue retries. */
 export async function reconcileCluster(
@@ -64,7 +67,10 @@ export async function reconcileCluster(
   if (!found) return handleMissingCluster(common, key);
   const stored = await recordAccessApprovals(common, found);
   const cluster = toDefaultedCluster(stored);
-  const general = wrapClientsWithInheritedMetadata(common, cluster.spec.inheritedMetadata);
+  const general = wrapClientsWithInheritedMetadata(
+    withSharedStatefulSetList(common),
+    cluster.spec.inheritedMetadata,
+  );
   const ports = await withPinnedMysqlImage(general, cluster).catch((error: unknown) =>
     failUnobservedCluster(general, cluster, [error]),
   );
@@ -108,6 +114,7 @@ async function reconcileAcceptedCluster(
   const ids = { clusterId, formerClusterIds };
   const ran = await runGuardedReconcilers({ ...ports, settings }, cluster, {
     ...ids,
+    isNew: isNewCluster(identity),
     initialised,
     secrets: byName,
   });
@@ -153,13 +160,14 @@ function buildRequeueResult(
 async function runGuardedReconcilers(
   ports: ReconcileDependencies,
   cluster: DefaultedCluster,
-  known: ClusterIdentity & { readonly secrets: Awaited<ReturnType<typeof readClusterSecrets>> },
+  known: ClusterIdentity & Pick<ReconcileContext, "secrets" | "isNew">,
 ): Promise<Awaited<ReturnType<typeof runReconcilers>> & { readonly isHandingOver: boolean }> {
   const { namespace, name } = cluster.metadata;
   let instances: readonly string[] | undefined;
   // Until the instances have been observed, every name is treated as an instance's.
   const disruption = new DisruptionGuard((one) => instances?.includes(one) ?? true);
-  const own = { ...ports, ...withDisruptionGuard(ports, disruption), disruption, now: ports.now() };
+  const applier = known.isNew ? expectAbsentObjects(ports.applier) : ports.applier;
+  const own = { ...ports, ...withDisruptionGuard(ports, disruption), applier, disruption, now: ports.now() };
   const result = await runReconcilers(
     ports.reconcilers,
     { ...own, ...known, cluster, name, namespace },
@@ -222,6 +230,9 @@ async function persistIdentity(
 }
 
 type EnsuredIdentity = Awaited<ReturnType<typeof ensureClusterIdentity>>;
+
+const isNewCluster = ({ origin, found }: EnsuredIdentity): boolean =>
+  origin === "new" && found.volumes?.length === 0;
 
 function buildCreatedEvent(
   cluster: DefaultedCluster,

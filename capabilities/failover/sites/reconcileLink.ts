@@ -34,6 +34,7 @@ import {
   type ReplicationLinkSource,
 } from "./linkResources";
 import { readLocalPeerCluster, findReplicationSourceBlocker } from "./sourceCluster";
+import { mayOwnObject } from "../../core/run/cacheHints";
 
 const buildLinkRefs = (clusterName: string) => ({
   deployment: { apiVersion: "apps/v1", kind: "Deployment", name: resourceNames.link(clusterName) },
@@ -115,6 +116,7 @@ function formatSourceName(
  */
 async function reconcileWithoutReplicaOf(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const refs = buildLinkRefs(context.name);
+  if (!context.cluster.status?.replicaOf && !mayOwnObject(context, refs.deployment)) return {};
   // The Deployment is deleted last, so without it there is nothing to clean up.
   if (!(await readOwnedObject(context, refs.deployment))) return {};
   const { source: name = "" } = context.cluster.status?.replicaOf ?? {};

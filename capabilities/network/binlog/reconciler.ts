@@ -15,6 +15,7 @@ import type { Reconciler } from "../../core/run/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
 import { getSourceEndpoint } from "../../core/run/sourceCluster";
 import { buildBinlogGatewayDeployment } from "./deployment";
+import { mayOwnObject } from "../../core/run/cacheHints";
 
 export const binlogGatewayReconciler: Reconciler = {
   name: "binlog",
@@ -92,7 +93,7 @@ async function findProblem({
 async function removeGateway(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const deployment = getDeploymentRef(context);
   // Without the Deployment, a Secret of this name is not the gateway's. The Deployment is therefore deleted last.
-  if (!(await readOwnedObject(context, deployment))) return {};
+  if (!mayOwnObject(context, deployment) || !(await readOwnedObject(context, deployment))) return {};
   await deleteOwnedObject(context, { apiVersion: "v1", kind: "Secret", name: deployment.name });
   await deleteOwnedObject(context, deployment);
   return {};

@@ -16,6 +16,7 @@ import {
   buildInstanceNetworkPolicy,
   buildProxyNetworkPolicy,
 } from "./policy";
+import { mayOwnObject } from "../../core/run/cacheHints";
 
 export const networkPolicyReconciler: Reconciler = {
   name: "network",
@@ -60,5 +61,7 @@ async function isGatewayEnabledOrRunning(context: ReconcileContext): Promise<boo
   return (await kube.list({ apiVersion: "v1", kind: "Pod", namespace, labels })).length > 0;
 }
 
-const deletePolicy = (context: ReconcileContext, name: string): Promise<void> =>
-  deleteOwnedObject(context, { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", name });
+async function deletePolicy(context: ReconcileContext, name: string): Promise<void> {
+  const ref = { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", name };
+  if (mayOwnObject(context, ref)) await deleteOwnedObject(context, ref);
+}

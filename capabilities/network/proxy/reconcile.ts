@@ -19,6 +19,7 @@ import { chooseProxyClusterId, withRestoredClusterId } from "./clusterId";
 import { buildProxyDisruptionBudget, buildProxyDeployment, buildProxyPodLabels } from "./deployment";
 import type { ProxyCertificateInfo, ProxySpec, ProxyKind } from "./kind";
 import { getProxyKind } from "./kinds";
+import { mayOwnObject } from "../../core/run/cacheHints";
 
 /**
  * How long disabled proxies keep running after the main Service stops routing to them. DNS resolvers cache
@@ -41,6 +42,7 @@ export async function reconcileProxies(
     disabledTimes.delete(key);
     return applyProxies(context, proxy, kind);
   }
+  if (!mayOwnObject(context, getProxyDeploymentRef(name))) return {};
   if ((await readProxyDeployment(context)) === undefined) return {};
   const since = disabledTimes.get(key) ?? now.getTime();
   disabledTimes.set(key, since);

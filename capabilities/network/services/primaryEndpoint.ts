@@ -6,13 +6,21 @@ import type { ObservedClusterState } from "../../core/run/observed";
 
 /** Runs after the members reconciler, which learns from the agents who the primary is. */
 export async function reconcileEndpoints(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
-  const { kube, namespace, name, members } = context;
+  const { kube, cache, namespace, name, members } = context;
   const { writer } = members;
   if (!writer) return {};
-  const ref = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace };
-  const slice = await kube.get<EndpointSlice>({ ...ref, name: resourceNames.primarySlice(name) });
+  const ref = {
+    apiVersion: "discovery.k8s.io/v1",
+    kind: "EndpointSlice",
+    namespace,
+    name: resourceNames.primarySlice(name),
+  };
   const pod = resourceNames.pod(writer.name);
   // staleEndpointRemover.ts checks that the address is still the pod's.
-  if (slice?.endpoints?.some((endpoint) => getEndpointPodName(endpoint) === pod)) return {};
+  const isPublished = (slice: EndpointSlice | null | undefined) =>
+    slice?.endpoints?.some((endpoint) => getEndpointPodName(endpoint) === pod);
+  // The result affects only the status. A problem is confirmed with the API server before it is reported.
+  if (cache?.syncedIn(namespace) && isPublished(cache.get(ref))) return {};
+  if (isPublished(await kube.get<EndpointSlice>(ref))) return {};
   return { unpublished: writer.unpublished ?? `for the cause, run kubectl logs ${pod}` };
 }

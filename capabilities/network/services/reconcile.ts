@@ -13,6 +13,7 @@ import {
 import { buildClusterServices } from "./services";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
 import { resourceNames } from "../../../api/kinds/names";
+import { mayOwnAny } from "../../core/run/cacheHints";
 
 export async function reconcileServices(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const pools = (context.cluster.spec.readReplicas ?? []).map(({ name }) => name);
@@ -21,10 +22,11 @@ export async function reconcileServices(context: ReconcileContext): Promise<Part
     context.cluster.spec,
     await chooseMainServiceTarget(context),
   );
-  // Clients may still use the cached address of a proxy that was just disabled.
-  const lingering = (await areProxiesEnabledOrPresent(context)) ? [resourceNames.proxy(context.name)] : [];
   // Delete first, because a quota may reject new Services until the old ones are gone.
-  await pruneServices(context, [...new Set([...wanted.map(({ metadata }) => metadata.name), ...lingering])]);
+  await pruneServices(
+    context,
+    wanted.map(({ metadata }) => metadata.name),
+  );
   await pruneSecondFamilySlices(context);
   const foreign = await context.applier.applyAll(wanted, {
     dependents: createDependentsLookup(context.name, pools),
@@ -61,14 +63,17 @@ function createDependentsLookup(
   };
 }
 
-async function pruneServices(
-  { kube, cluster, name, namespace }: ReconcileContext,
-  wanted: readonly string[],
-): Promise<void> {
+async function pruneServices(context: ReconcileContext, wanted: readonly string[]): Promise<void> {
+  const { kube, cluster, name, namespace } = context;
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "service" };
-  const stored = await kube.list<KubeObject>({ apiVersion: "v1", kind: "Service", namespace, labels });
+  const query = { apiVersion: "v1", kind: "Service", namespace, labels };
+  if (!mayOwnAny(context, query, ({ metadata }) => !wanted.includes(metadata.name))) return;
+  // Clients may still use the cached address of a proxy that was just disabled.
+  const lingering = (await areProxiesEnabledOrPresent(context)) ? [resourceNames.proxy(name)] : [];
+  const services = [...new Set([...wanted, ...lingering])];
+  const stored = await kube.list<KubeObject>(query);
   const found = { services: stored.map(({ metadata }) => metadata.name) };
-  for (const step of computeChangePlan({ found, wanted: { services: wanted } })) {
+  for (const step of computeChangePlan({ found, wanted: { services } })) {
     if (step.do !== "unserve") continue;
     const own = { namespace, name: step.service };
     const slice = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", ...own };
@@ -80,9 +85,11 @@ async function pruneServices(
 }
 
 /** The agents stop maintaining slices for a second IP family once no Service is dual-stack. */
-async function pruneSecondFamilySlices({ kube, cluster, name, namespace }: ReconcileContext): Promise<void> {
+async function pruneSecondFamilySlices(context: ReconcileContext): Promise<void> {
+  const { kube, cluster, name, namespace } = context;
   if (needsDualStackAddresses(cluster.spec)) return;
   const ref = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace };
+  if (!mayOwnAny(context, ref, isSecondFamilySlice)) return;
   const stored = await kube.list<KubeObject>({ ...ref, labels: { [LABEL.cluster]: name } });
   for (const { metadata } of stored.filter(isSecondFamilySlice))
     await kube.delete({ ...ref, name: metadata.name });

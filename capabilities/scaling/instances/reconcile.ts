@@ -351,6 +351,7 @@ function observeInstance(
   return {
     ...found,
     wanted: true,
+    storedSet: existing,
     target,
     ...observeInstanceResize(
       { ...found, target },

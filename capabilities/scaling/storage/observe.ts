@@ -55,7 +55,7 @@ interface VolumeObservation {
 }
 
 export async function observeVolumes(context: ReconcileContext): Promise<VolumeObservation> {
-  if (usesEphemeralStorage(context.cluster.spec)) return { wishes: [], exchanged: [] };
+  if (context.isNew || usesEphemeralStorage(context.cluster.spec)) return { wishes: [], exchanged: [] };
   const { instances } = context.observed;
   const statuses = instances === undefined ? await queryMembers(context) : indexMemberStatuses(instances);
   const { kube, namespace, name, cluster } = context;

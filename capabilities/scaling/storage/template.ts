@@ -26,13 +26,20 @@ export async function updateVolumeClaimTemplates(
   if (isStopRequested(cluster) || !members.leader) return;
   if (volumes.some(({ waitsFor }) => waitsFor !== undefined) || describeDisruptionWait(disruption)) return;
   for (const instance of (observed.instances ?? []).filter(isIdle)) {
+    const group = resolveClusterForMember(cluster, instance);
+    if (instance.storedSet && isTemplateCurrent(instance.storedSet, group)) continue;
     const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name: instance.name };
     const set = await kube.get<StatefulSet>(ref);
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) continue;
-    const group = resolveClusterForMember(cluster, instance);
     if (await renewTemplate(context, set, group)) return;
   }
 }
+
+const isClassRemoved = (set: StatefulSet, { spec }: DefaultedCluster): boolean =>
+  getTemplateStorageClass(set) !== undefined && spec.storage.storageClass === undefined;
+
+const isTemplateCurrent = (set: StatefulSet, group: DefaultedCluster): boolean =>
+  !isClaimTemplateOutdated(set, group) && !isClassRemoved(set, group);
 
 /** @returns false if the StatefulSet's volume template is up to date. */
 async function renewTemplate(
@@ -40,10 +47,7 @@ async function renewTemplate(
   set: StatefulSet,
   group: DefaultedCluster,
 ): Promise<boolean> {
-  const isBehind = isClaimTemplateOutdated(set, group);
-  const isClassRemoved =
-    getTemplateStorageClass(set) !== undefined && group.spec.storage.storageClass === undefined;
-  if (!isBehind && !isClassRemoved) return false;
+  if (isTemplateCurrent(set, group)) return false;
   const name = resourceNames.dataVolume(set.metadata.name);
   const claim = await kube.get<KubeObject>({
     apiVersion: "v1",
@@ -53,8 +57,8 @@ async function renewTemplate(
   });
   if (claim === undefined) return true;
   // After a cancelled move, the next volume must not be created on the abandoned class.
-  const isCancelled = isClassRemoved && isMarkedForMove(claim);
-  if (!isBehind && !isCancelled) return false;
+  const isCancelled = isClassRemoved(set, group) && isMarkedForMove(claim);
+  if (!isClaimTemplateOutdated(set, group) && !isCancelled) return false;
   // A volume that the StatefulSet still owns could be deleted with it.
   if (await releaseVolumeOwnership(kube, [set], [claim])) return true;
   const markClaim = (movesTo: string | null) =>

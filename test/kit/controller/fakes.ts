@@ -289,6 +289,10 @@ export class FakeKube implements KubeClient {
 
   async apply<T extends KubeObject>(object: T): Promise<T> {
     const key = describeObjectRef(toObjectRef(object));
+    const required = object.metadata.resourceVersion;
+    const existing = this.objects.get(key);
+    if (existing && required !== undefined && required !== existing.metadata.resourceVersion)
+      throw new KubeError(409, `apply ${key}`, "conflict");
     this.calls.push(`apply ${key}`);
     if (this.refused.has(key)) throw new KubeError(422, `apply ${key}`, "refused by the test");
     const stored = this.withNextResourceVersion({ ...this.objects.get(key), ...object });

@@ -123,8 +123,12 @@ export class SimulatedApiServer implements KubeClient {
     return applyPodDefaults(object);
   }
 
-  async apply<T extends KubeObject>(object: T): Promise<T> {
+  async apply<T extends KubeObject>(request: T): Promise<T> {
+    const { resourceVersion, ...metadata } = request.metadata;
+    const object = { ...request, metadata } as T;
     const previous = this.find<T>(object.kind, object.metadata.name);
+    if (previous && resourceVersion !== undefined && resourceVersion !== previous.metadata.resourceVersion)
+      throw new KubeError(409, `apply ${object.kind} ${metadata.name}`, "the object has been modified");
     const changes = computeMergePatch(this.lastAppliedByUid.get(previous?.metadata.uid), object) ?? {};
     const stored = this.write(merge(merge(previous, changes), object)!);
     this.lastAppliedByUid.set(stored.metadata.uid, object);

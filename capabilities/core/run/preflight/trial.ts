@@ -7,6 +7,7 @@ import { toObjectRef, type Pod } from "../../../../lib/kube/objects";
 import type { ReconcileContext } from "../context";
 import { listContainers, type PodWithSpec, type Replacement } from "./replacement";
 import { evaluateTrial, isPorpoiseKey, TRIAL_COMPONENT, type TrialResult } from "./trialPod";
+import { mayOwnAny } from "../cacheHints";
 
 /** Whether the change affects something that only a scheduler or kubelet can verify. */
 export function changesStartup({ current, next }: Replacement): boolean {
@@ -115,8 +116,10 @@ function withoutUserAnnotations(pod: PodWithSpec): PodWithSpec {
 export async function deleteTrials(
   context: ReconcileContext,
   podNames: readonly string[],
-  component?: string,
+  component = TRIAL_COMPONENT,
 ): Promise<void> {
+  if (!mayOwnAny(context, { apiVersion: "v1", kind: "Pod", labels: { [LABEL.component]: component } }))
+    return;
   for (const trial of await listTrials(context, component)) {
     const { ownerReferences = [], deletionTimestamp, uid } = trial.metadata;
     if (deletionTimestamp === undefined && ownerReferences.some(({ name }) => podNames.includes(name)))
