@@ -44,8 +44,8 @@ const SERVICE_UPDATE_WAIT_MS = 200;
 const MAX_TARGET_LAG_MS = 250;
 
 /**
- * Returns undefined if no replica can be spared or the cluster is not steady. The switchover then proceeds
- * without preparation.
+ * Returns undefined if the cluster is asynchronous or not steady. The switchover then proceeds without
+ * preparation. With two data voters no replica re-points, but the Service still moves early.
  */
 export function planSwitchoverPreparation(
   state: RaftState,
@@ -57,8 +57,7 @@ export function planSwitchoverPreparation(
   if (config === undefined || !isClusterSteady(state, role, now)) return undefined;
   if ((target.health?.lagMs ?? 0) > MAX_TARGET_LAG_MS) return undefined;
   const others = listDataVoters(config).filter((id) => id !== memberId && id !== target.id);
-  const members = others.slice(config.k - 1);
-  return config.k > 0 && members.length > 0 ? { to: target.id, members } : undefined;
+  return config.k > 0 ? { to: target.id, members: others.slice(config.k - 1) } : undefined;
 }
 
 /**

@@ -50,7 +50,8 @@ export function defineVitestStep(
   files: readonly string[] = [],
   series?: string,
 ): TestStep {
-  const report = join(CHECKOUT_ROOT, "out", "test", `${project}.json`);
+  // Shards of the long tests may run concurrently in one checkout.
+  const report = join(CHECKOUT_ROOT, "out", "test", `${project}${files.length > 0 ? `-${process.pid}` : ""}.json`);
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
   const commandLine: CommandWithArgs = [
     "env",

@@ -5,6 +5,7 @@
  * `failover` (the second half of `make bench-failover`) measures write downtime and lost acknowledged rows
  * for the scenarios in FORM_ROWS, FORM_N=5 times each.
  * `cost` (the second half of `make bench-cost`) measures the throughput of 8 writers (ROUNDS=5 of MS=4000).
+ * VARIANTS=witness,HAProxy compares only those variants with `raft`. ProxySQL needs PROXYSQL=path.
  *
  * Writes topologies-failover.json and topologies-cost.json to out/ and docs/figures.
  */
@@ -174,8 +175,8 @@ function publishDowntime(
 
 function publish(result: Omit<BenchmarkMeasurements, "seed">): void {
   const path = writeBenchmarkResult({ ...result, seed: null });
-  // A run of selected scenarios must not replace the published results of a full run.
-  if (process.env["FORM_ROWS"] === undefined) publishBenchmarkResult(result.name);
+  // A partial run must not replace the published results of a full run.
+  if (!process.env["FORM_ROWS"] && !process.env["VARIANTS"]) publishBenchmarkResult(result.name);
   for (const { row: name, p50, max, n, unit } of result.rows)
     printProgressLine(`${name}: ${p50} ${unit} (max ${max}, n=${n})`);
   printCompletedStep(`results: ${path}`);

@@ -1,6 +1,6 @@
 /**
  * The topology and proxy variants compared in the sandbox. One cluster switches between the raft and async
- * variants, and a second cluster runs the Group Replication variants.
+ * variants, a second has a witness, and a third runs the Group Replication variants.
  */
 import { resourceNames } from "../../api/kinds/names";
 import { PROXY_PORTS } from "../../api/wire/proxy";
@@ -8,25 +8,34 @@ import { kubectl } from "../../sandbox/kube";
 import { applyCluster } from "../kit/cluster/create";
 import { waitForHealthyCluster, readCluster, type ClusterRef } from "../kit/cluster/read";
 import { runTimedStep } from "../kit/command/terminal";
-import { loadHaproxyImage, loadMysqlRouterImage } from "../kit/proxy/image";
+import { loadHaproxyImage, loadMysqlRouterImage, loadProxysqlImage } from "../kit/proxy/image";
+import { PROXYSQL_BINARY_PATH } from "../kit/proxy/proxysql";
 import { waitFor } from "../kit/waits";
 import { FailoverTrialClients } from "./trials/clients";
 import { PorpoiseTrialCluster } from "./trials/porpoise";
 
 const GROUP_CLUSTER: ClusterRef = { namespace: "bench-porpoise-group", name: "shop" };
+const WITNESS_CLUSTER: ClusterRef = { namespace: "bench-porpoise-witness", name: "shop" };
 const WAIT_OPTIONS = { deadlineMs: 240_000, everyMs: 500 };
 
 const SPECS = {
   raft: { topology: "raft" },
+  "raft with a witness": { topology: "raft", instances: 2, witness: {} },
   "raft through HAProxy": { topology: "raft", proxy: { type: "haproxy" } },
   "raft through MySQL Router": { topology: "raft", proxy: { type: "router" } },
+  "raft through ProxySQL": { topology: "raft", proxy: { type: "proxysql" } },
   async: { topology: "async" },
   group: { topology: "group", group: null },
   "group, three writers": { topology: "group", group: { multiPrimary: true, writers: "all" } },
 } as const;
 
 export type TopologyVariant = keyof typeof SPECS;
-export const TOPOLOGY_VARIANTS = Object.keys(SPECS) as TopologyVariant[];
+
+const SELECTED_WORDS = (process.env["VARIANTS"] ?? "").split(",");
+/** `raft` is the baseline, so it always runs. */
+export const TOPOLOGY_VARIANTS = (Object.keys(SPECS) as TopologyVariant[])
+  .filter((variant) => variant !== "raft through ProxySQL" || PROXYSQL_BINARY_PATH !== undefined)
+  .filter((variant) => variant === "raft" || SELECTED_WORDS.some((word) => variant.includes(word)));
 
 /** A cluster and the clients that connect through one of its Services. */
 export interface ClusterWithClients {
@@ -39,21 +48,32 @@ const attachClients = (subject: PorpoiseTrialCluster, port?: number): ClusterWit
   clients: new FailoverTrialClients(subject.target, port),
 });
 
+async function startCluster(ref: ClusterRef, spec: object): Promise<ClusterWithClients> {
+  await applyCluster(ref, spec);
+  return attachClients(await PorpoiseTrialCluster.attach(ref));
+}
+
 export class TopologyVariantClusters {
   private readonly proxiedByPort: Record<number, ClusterWithClients> = {};
 
   private constructor(
     private readonly direct: ClusterWithClients,
-    private readonly group: ClusterWithClients,
+    private readonly group?: ClusterWithClients,
+    private readonly witness?: ClusterWithClients,
   ) {}
 
   static async start(): Promise<TopologyVariantClusters> {
     await runTimedStep("loading the proxy images", () => loadHaproxyImage().then(loadMysqlRouterImage));
-    await applyCluster(GROUP_CLUSTER, { topology: "group" });
-    const start = () =>
-      Promise.all([PorpoiseTrialCluster.start(), PorpoiseTrialCluster.attach(GROUP_CLUSTER)]);
-    const [direct, group] = await runTimedStep("waiting for both clusters to reach quorum", start);
-    return new TopologyVariantClusters(attachClients(direct), attachClients(group));
+    if (PROXYSQL_BINARY_PATH !== undefined) await loadProxysqlImage(PROXYSQL_BINARY_PATH);
+    const needs = (word: string): boolean => TOPOLOGY_VARIANTS.some((variant) => variant.includes(word));
+    const clusters = await runTimedStep("waiting for the clusters to reach quorum", () =>
+      Promise.all([
+        PorpoiseTrialCluster.start().then(attachClients),
+        needs("group") ? startCluster(GROUP_CLUSTER, { topology: "group" }) : undefined,
+        needs("witness") ? startCluster(WITNESS_CLUSTER, SPECS["raft with a witness"]) : undefined,
+      ]),
+    );
+    return new TopologyVariantClusters(...clusters);
   }
 
   /**
@@ -61,7 +81,9 @@ export class TopologyVariantClusters {
    */
   async applyVariant(variant: TopologyVariant): Promise<ClusterWithClients> {
     const spec = SPECS[variant];
-    const cluster = spec.topology === "group" ? this.group : this.direct;
+    const cluster = spec.topology === "group" ? this.group : "witness" in spec ? this.witness : this.direct;
+    if (!cluster) throw new Error(`the cluster of the variant "${variant}" was not started`);
+    if ("witness" in spec) return cluster;
     const { ref } = cluster.subject;
     const args = ["-n", ref.namespace, "patch", "mysqlcluster", ref.name, "--type=merge"];
     await kubectl([...args, "-p", JSON.stringify({ spec })]);
@@ -76,11 +98,11 @@ export class TopologyVariantClusters {
   }
 
   async remove(): Promise<void> {
-    const { direct, group } = this;
+    const clusters = [this.direct, this.group, this.witness].flatMap((cluster) => cluster ?? []);
     const proxied = Object.values(this.proxiedByPort);
-    await Promise.all([direct, group, ...proxied].map((cluster) => cluster.clients.end()));
+    await Promise.all([...clusters, ...proxied].map((cluster) => cluster.clients.end()));
     for (const { subject } of proxied) subject.close();
-    await Promise.all([direct.subject.remove(), group.subject.remove()]);
+    await Promise.all(clusters.map(({ subject }) => subject.remove()));
   }
 }
 

@@ -3,13 +3,13 @@
  * otherwise wait forever (mysql.md, Semi-sync).
  */
 import type { MysqldActionContext } from "./context";
+import { wakeAckThreadDuring } from "../../mysqld/ackThread";
 import { isMysqldFenced } from "../../mysqld/gate";
 
 /**
- * The statement waits for mysqld's acknowledgement thread, which wakes once per second if no replica is
- * sending (plugin/semisync/semisync_source_socket_listener.h), and it blocks every read of a global variable
- * meanwhile. It is therefore not part of the fence, where it would delay a pod's termination or a needed vote
- * by a second. A one-second timeout would often kill a former primary on a busy machine.
+ * If mysqld's acknowledgement thread cannot be woken, the statement takes up to a second and blocks every read
+ * of a global variable meanwhile. It is therefore not part of the fence, where it could delay a pod's
+ * termination or a needed vote. A one-second timeout would often kill a former primary on a busy machine.
  */
 const SEMI_SYNC_OFF_MS = 5_000;
 
@@ -29,7 +29,7 @@ export async function disableSemiSyncSource({ server, query, check }: MysqldActi
       "mysqld was killed because it was still writable or had commits waiting for acknowledgement",
     );
   }
-  await server.session("disarm").query("SET GLOBAL rpl_semi_sync_source_enabled=OFF", SEMI_SYNC_OFF_MS);
+  await wakeAckThreadDuring(server.runningPid, server.session("disarm").query("SET GLOBAL rpl_semi_sync_source_enabled=OFF", SEMI_SYNC_OFF_MS));
   server.armedWith = -1;
   check();
 }

@@ -59,9 +59,8 @@ const TARGET_CATCH_UP_TIMEOUT_S = 0.3;
 const INITIAL_RETRY_MS = 10;
 
 /**
- * Clients keep reconnecting to a former primary until the nodes' proxies have switched, and a login hangs for
- * up to a second while semi-sync is being disabled (disarm.ts). The wait is a statement so that it can be
- * killed.
+ * Clients keep reconnecting to a former primary until the nodes' proxies have switched, and a login hangs
+ * while semi-sync is being disabled (disarm.ts). The wait is a statement so that it can be killed.
  */
 const WAIT_FOR_REROUTING = "DO SLEEP(0.3)";
 /**

@@ -35,6 +35,7 @@ const STATEMENT_TIMEOUT_MS = 30_000;
 
 export interface BaselineServers {
   readonly target: ClientConnectionOptions;
+  readonly sourceAddress: string;
   remove(): Promise<void>;
 }
 
@@ -60,6 +61,7 @@ export async function createBaselineServers(name: string, members: number): Prom
   const host = await readServiceIp(ref.namespace, formatBaselineServiceName(ref));
   return {
     target: { host, user: BASELINE_APP_USER, password, database: BASELINE_DATABASE, ca },
+    sourceAddress: source.address,
     remove: () => deleteNamespace(ref.namespace),
   };
 }

@@ -70,7 +70,7 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
     return PorpoiseTrialCluster.attach(REF);
   }
 
-  /** Attaches to a three-instance cluster that has already been applied. */
+  /** Attaches to a three-member cluster that has already been applied. */
   static async attach(ref: ClusterRef): Promise<PorpoiseTrialCluster> {
     await awaitQuorum(ref, READY_TIMEOUT_MS);
     await waitForStableAgents(ref);
@@ -201,7 +201,8 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
     run: string,
     { checksums }: { readonly checksums: boolean },
   ): Promise<InstanceDataSnapshot[]> {
-    const pods = await readInstancePods(this.ref);
+    const witness = resourceNames.witness(this.ref.name);
+    const pods = (await readInstancePods(this.ref)).filter(({ instance }) => instance !== witness);
     return Promise.all(
       pods.map(({ instance, ip = "" }) =>
         readInstanceData(this.target, { instance, ip, runs: [run], checksums }),
@@ -275,7 +276,8 @@ export function findFailoverReadinessProblem({
     return "the Service does not route to the primary";
   // A replica that returns to its Service just after the fault would delay the primary's endpoint update (see
   // ENDPOINT_SETTLE_MS in trial.ts).
-  return replicas.addresses.length === INSTANCES - 1 ? undefined : "a replica is not in its Service yet";
+  const expectedReplicas = [...members.values()].filter(({ role }) => role !== "witness").length - 1;
+  return replicas.addresses.length === expectedReplicas ? undefined : "a replica is not in its Service yet";
 }
 
 /** Returns the sorted addresses of all writable members. */
