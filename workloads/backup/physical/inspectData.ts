@@ -1,6 +1,7 @@
 /** Checks a copied data directory by starting a mysqld without networking on it and reading its contents. */
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { escapeId } from "mysql2";
 import { formatGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { isIncludedInBackup } from "./tar";
@@ -19,6 +20,12 @@ const TABLES = `SELECT table_schema db, table_name name, engine FROM information
 
 /** Saves round trips in a schema with many tables. */
 const TABLES_PER_STATEMENT = 10;
+/**
+ * InnoDB keeps at least 10 KiB for each table that was opened. It frees them promptly only when it has been
+ * idle between two runs of its master thread, which are one second apart.
+ */
+const TABLES_BETWEEN_PAUSES = 2_000;
+const DICTIONARY_EVICTION_PAUSE_MS = 2_200;
 
 /** CLONE copies their tables without rows. Porpoise does not let clients create such tables. */
 const ENGINES_NOT_CLONED = new Set(["MyISAM", "CSV", "ARCHIVE"]);
@@ -60,12 +67,13 @@ export async function startMysqldOnCopy(
   // CLONE's status files must stay for this start: mysqld uses them to create the folders that hold no InnoDB
   // files.
   await removeDatadirEntries(datadir, (name) => /^#ib_.*dblwr$/.test(name));
-  const server = await JobMysqld.start(program, datadir, { ...options, ...COPIED_DATA_MYSQLD_OPTIONS });
+  const server = await JobMysqld.start(program, datadir, { ...options, ...COPIED_DATA_MYSQLD_OPTIONS, performance_schema_max_file_instances: "0" });
   try {
     // The donor's replication channel was copied too, and refers to relay logs that do not exist here.
     await server.query("RESET REPLICA ALL");
     const tables = await server.query(TABLES);
     for (let index = 0; index < tables.length; index += TABLES_PER_STATEMENT) {
+      if (index > 0 && index % TABLES_BETWEEN_PAUSES === 0) await sleep(DICTIONARY_EVICTION_PAUSE_MS);
       program.progress?.part?.(`table ${index + 1} of ${tables.length}`);
       await server.query(
         tables
