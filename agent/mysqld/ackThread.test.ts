@@ -13,7 +13,9 @@ test.each([
   ["a thread that blocks the signal", { SigBlk: "0000000000086a07" }, false],
   ["a kernel that reports no handlers", { SigCgt: "" }, false],
 ])("decides whether to send the signal for %s", (_name, change, expected) => {
-  const lines = Object.entries({ ...MYSQLD_THREAD, ...change }).map(([name, value]) => `${name}:\t${value}\n`);
+  const lines = Object.entries({ ...MYSQLD_THREAD, ...change }).map(
+    ([name, value]) => `${name}:\t${value}\n`,
+  );
   expect(isWakeableAckThread(lines.join(""))).toBe(expected);
 });
 

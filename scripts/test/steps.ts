@@ -51,7 +51,12 @@ export function defineVitestStep(
   series?: string,
 ): TestStep {
   // Shards of the long tests may run concurrently in one checkout.
-  const report = join(CHECKOUT_ROOT, "out", "test", `${project}${files.length > 0 ? `-${process.pid}` : ""}.json`);
+  const report = join(
+    CHECKOUT_ROOT,
+    "out",
+    "test",
+    `${project}${files.length > 0 ? `-${process.pid}` : ""}.json`,
+  );
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
   const commandLine: CommandWithArgs = [
     "env",

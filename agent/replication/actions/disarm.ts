@@ -29,7 +29,10 @@ export async function disableSemiSyncSource({ server, query, check }: MysqldActi
       "mysqld was killed because it was still writable or had commits waiting for acknowledgement",
     );
   }
-  await wakeAckThreadDuring(server.runningPid, server.session("disarm").query("SET GLOBAL rpl_semi_sync_source_enabled=OFF", SEMI_SYNC_OFF_MS));
+  await wakeAckThreadDuring(
+    server.runningPid,
+    server.session("disarm").query("SET GLOBAL rpl_semi_sync_source_enabled=OFF", SEMI_SYNC_OFF_MS),
+  );
   server.armedWith = -1;
   check();
 }

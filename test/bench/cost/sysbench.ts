@@ -10,7 +10,11 @@ import { promisify } from "node:util";
 import { ensureInstalledInSandbox } from "../../kit/cluster/install";
 import { readServiceEndpoints } from "../../kit/cluster/read";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
-import { publishBenchmarkResult, summariseMeasurements, writeBenchmarkResult } from "../../kit/command/result";
+import {
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+} from "../../kit/command/result";
 import {
   SANDBOX_TROUBLESHOOTING_HINTS,
   printProgressLine,
@@ -99,7 +103,15 @@ function publish(rates: BySetup<readonly number[]>): void {
     ...SETUP_NAMES.flatMap((name) => summariseMeasurements(`${name}: transactions`, "1/s", rates[name])),
     ...summariseMeasurements("porpoise / semi-sync", "ratio", ratios),
   ];
-  writeBenchmarkResult({ name: "sysbench", seed: null, rows, lost: 0, divergent: 0, falseFailovers: 0, faults: 0 });
+  writeBenchmarkResult({
+    name: "sysbench",
+    seed: null,
+    rows,
+    lost: 0,
+    divergent: 0,
+    falseFailovers: 0,
+    faults: 0,
+  });
   publishBenchmarkResult("sysbench");
   for (const { row, p50, n } of rows) printProgressLine(`${row}: ${p50} (median of ${n})`);
 }

@@ -67,7 +67,11 @@ export async function startMysqldOnCopy(
   // CLONE's status files must stay for this start: mysqld uses them to create the folders that hold no InnoDB
   // files.
   await removeDatadirEntries(datadir, (name) => /^#ib_.*dblwr$/.test(name));
-  const server = await JobMysqld.start(program, datadir, { ...options, ...COPIED_DATA_MYSQLD_OPTIONS, performance_schema_max_file_instances: "0" });
+  const server = await JobMysqld.start(program, datadir, {
+    ...options,
+    ...COPIED_DATA_MYSQLD_OPTIONS,
+    performance_schema_max_file_instances: "0",
+  });
   try {
     // The donor's replication channel was copied too, and refers to relay logs that do not exist here.
     await server.query("RESET REPLICA ALL");
