@@ -6,7 +6,7 @@ import type { KubeObject } from "../../lib/kube/objects";
 import { applyManifests } from "../../sandbox/kube";
 import { readApplicationCredentials, connectWithCredentials } from "../kit/clients/access";
 import { getSandboxKubeClient, readCluster, readInstancePods, type ClusterRef } from "../kit/cluster/read";
-import { waitFor } from "../kit/waits";
+import { WaitAbandonedError, waitFor } from "../kit/waits";
 import { readPrimaryStatus } from "./members";
 import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
@@ -55,7 +55,7 @@ export async function createBackupAndWait(name: string, spec: MySQLBackup["spec"
     const backup = await getSandboxKubeClient().get<MySQLBackup & KubeObject>(buildBackupRef(name));
     const { phase = "", conditions = [] } = backup?.status ?? {};
     const messages = conditions.map(({ message }) => message).join(" ");
-    if (phase === "Failed") throw new Error(`${name} has failed: ${messages}`);
+    if (phase === "Failed") throw new WaitAbandonedError(`${name} has failed: ${messages}`);
     return backup && phase === "Succeeded" ? { value: backup } : `${phase}: ${messages}`;
   });
 }

@@ -12,6 +12,9 @@ export interface WaitOptions {
 /** A wait timed out. The message is suitable for printing to the user. */
 export class WaitTimeoutError extends Error {}
 
+/** A probe throws this to end its wait at once, because the awaited state can no longer be reached. */
+export class WaitAbandonedError extends Error {}
+
 /**
  * Polls until `probe` returns `{ value }`. Until then, the probe returns or throws a description of what is
  * missing.
@@ -30,6 +33,7 @@ export async function waitFor<T>(
       if (typeof answer !== "string") return answer.value;
       last = answer;
     } catch (cause) {
+      if (cause instanceof WaitAbandonedError) throw cause;
       last = getFirstErrorLine(cause);
     }
     await sleep(everyMs);

@@ -15,7 +15,7 @@ import {
   type ClusterRef,
 } from "../../../kit/cluster/read";
 import { formatThrownValue } from "../../../kit/errors";
-import { waitFor } from "../../../kit/waits";
+import { WaitAbandonedError, waitFor } from "../../../kit/waits";
 import {
   createBackupAndWait,
   deleteBackup,
@@ -61,7 +61,7 @@ const waitForRestorePhase = (name: string, expected: string): Promise<MySQLResto
     const restore = await getSandboxKubeClient().get<MySQLRestore & KubeObject>(buildRestoreRef(name));
     const { phase = "", conditions = [] } = restore?.status ?? {};
     const messages = conditions.map(({ message }) => message).join(" ");
-    if (phase === "Failed") throw new Error(`${name} has failed: ${messages}`);
+    if (phase === "Failed") throw new WaitAbandonedError(`${name} has failed: ${messages}`);
     return restore && phase === expected ? { value: restore } : `${phase}: ${messages}`;
   });
 

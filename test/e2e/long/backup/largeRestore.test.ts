@@ -7,7 +7,7 @@ import { afterAll, expect } from "vitest";
 import { readApplicationCredentials, connectWithCredentials } from "../../../kit/clients/access";
 import { applyCluster, deleteCluster, deleteNamespace } from "../../../kit/cluster/create";
 import { getSandboxKubeClient, readInstancePods, type ClusterRef } from "../../../kit/cluster/read";
-import { waitFor } from "../../../kit/waits";
+import { WaitAbandonedError, waitFor } from "../../../kit/waits";
 import { API_VERSION } from "../../../../api/kinds/names";
 import { applyManifests } from "../../../../sandbox/kube";
 import { waitForClusterMembers } from "../../members";
@@ -43,7 +43,7 @@ async function backUp(): Promise<void> {
   await waitFor("the backup", { deadlineMs: HOUR_MS, everyMs: 2_000 }, async () => {
     const ref = { apiVersion: API_VERSION, kind: "MySQLBackup", ...metadata };
     const { status } = (await getSandboxKubeClient().get<MySQLBackup & KubeObject>(ref)) ?? {};
-    if (status?.phase === "Failed") throw new Error(JSON.stringify(status.conditions));
+    if (status?.phase === "Failed") throw new WaitAbandonedError(JSON.stringify(status.conditions));
     return status?.phase === "Succeeded" ? { value: status } : (status?.phase ?? "");
   });
 }
