@@ -2497,6 +2497,14 @@ spec:
                             maximum: 20,
                             description: "Number of retries for a failed backup, with exponential backoff.",
                           }
+                        memoryLimit:
+                          type: string
+                          maxLength: 20
+                          description: Raises the memory limit of backup and restore Jobs to this size, such as 8Gi. It never lowers a limit.
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[1-9][0-9]{0,5}[MG]i?$')
+                              messageExpression: >-
+                                'spec.backup.job.memoryLimit: must be a whole number of Mi or Gi; got ' + self + '. Use a value such as 8Gi.'
                 monitoring:
                   type: object
                   description: >-

@@ -1609,6 +1609,8 @@ export interface MySQLClusterSpecBackupJob {
   readonly deadline?: string;
   /** Number of retries for a failed backup, with exponential backoff. */
   readonly retries?: number;
+  /** Raises the memory limit of backup and restore Jobs to this size, such as 8Gi. It never lowers a limit. */
+  readonly memoryLimit?: string;
 }
 
 /** Backup stores and backup settings. */

@@ -169,6 +169,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "backup.scratch.storageClass": ["capabilities/backup/jobs/scratch.ts", "scratch?.storageClass"],
   "backup.compression": ["capabilities/backup/backups/start.ts", "compression"],
   "backup.job.deadline": ["capabilities/backup/backups/start.ts", "job?.deadline"],
+  "backup.job.memoryLimit": ["capabilities/backup/jobs/resources.ts", "job?.memoryLimit"],
   "backup.job.retries": ["capabilities/backup/backups/monitor.ts", "retries = 0"],
   "backup.job.pod.labels": [POD, "...overrides"],
   "backup.job.pod.annotations": [POD, "...overrides"],

@@ -192,6 +192,17 @@ describe("a blocked MySQLBackup", () => {
     expect([before, size(), w.backup("nightly")?.status?.path]).toEqual(["12Gi", "5Gi", path]);
   });
 
+  test.each([
+    ["8192Mi", "8Gi"],
+    ["1Gi", "2Gi"],
+  ])("gives its Job the higher of job.memoryLimit %s and the default", async (memoryLimit, expected) => {
+    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, job: { memoryLimit } } });
+    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    w.createBackup("nightly");
+    await w.run();
+    expect(w.jobs()[0]?.spec?.template.spec?.containers[0]?.resources?.limits?.["memory"]).toBe(expected);
+  });
+
   test("uses a scratch StorageClass that deletes volumes even when the data volumes are retained", async () => {
     const storageClass = (name: string, reclaimPolicy: string) =>
       w.kube.put({

@@ -26,6 +26,7 @@ import type { ControllerSettings } from "../../core/cluster/settings";
 import type { TypedKubeObject, KubeObject, OwnerReference } from "../../../lib/kube/objects";
 import { buildStoreVolumes, type ResolvedBackupStore } from "./stores";
 import { buildJobKeyringSettings } from "./encryption";
+import { applyConfiguredMemoryLimit } from "./resources";
 import { addStoreVolumeAffinity, buildStoreClaimLabel } from "./sameNode";
 
 export type Job = TypedKubeObject<V1Job>;
@@ -169,7 +170,7 @@ export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions):
   const { cluster, settings, resources, affinity, pod, data, dataPath } = engine;
   const keyring = buildJobKeyringSettings(cluster);
   const inputWithKeyring = { ...input, config: { ...input.config, ...keyring.config } };
-  const programContainer = buildBaseContainer(input, resources);
+  const programContainer = buildBaseContainer(input, applyConfiguredMemoryLimit(resources, cluster));
   const { terminationGracePeriodSeconds: graceSeconds } = pod ?? {};
   return buildJob(inputWithKeyring, settings, {
     ...(graceSeconds !== undefined && { graceSeconds }),

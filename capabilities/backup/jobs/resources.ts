@@ -34,3 +34,14 @@ export function scaleJobLimits(
   if (memoryGib * GIB <= parseQuantity(scaled.limits?.["memory"] ?? "0")) return scaled;
   return { ...scaled, limits: { ...scaled.limits, memory: canonicaliseQuantity(`${memoryGib}Gi`) } };
 }
+
+/** Applies `spec.backup.job.memoryLimit`. A Job that has no limit, or a higher one, is left unchanged. */
+export function applyConfiguredMemoryLimit(
+  resources: V1ResourceRequirements,
+  { spec }: DefaultedCluster,
+): V1ResourceRequirements {
+  const [current, configured] = [resources.limits?.["memory"], spec.backup?.job?.memoryLimit];
+  if (current === undefined || configured === undefined || parseQuantity(configured) <= parseQuantity(current))
+    return resources;
+  return { ...resources, limits: { ...resources.limits, memory: canonicaliseQuantity(configured) } };
+}

@@ -262,6 +262,10 @@ const STORES: readonly AdmissionCase[] = [
     "spec.backup.scratch.size: must be a size; got 100GB. Use a value such as 100Gi.",
   ),
   buildRejection(
+    backups({ job: { memoryLimit: "8GB" } }),
+    "spec.backup.job.memoryLimit: must be a whole number of Mi or Gi; got 8GB. Use a value such as 8Gi.",
+  ),
+  buildRejection(
     backups({ job: { deadline: "6 hours" } }),
     "spec.backup.job.deadline: must be a whole number of s, m, h or d; got 6 hours. Use a value such as 6h.",
   ),
