@@ -5,7 +5,7 @@
  */
 import { escape } from "mysql2";
 import type { MysqldServer } from "./server";
-import { getMysqlErrorNumber, type MysqlSession } from "./session";
+import { ER_ACCESS_DENIED, getMysqlErrorNumber, type MysqlSession } from "./session";
 import { listAgentAccounts } from "./sql";
 
 const NO_SUCH_TABLE = 1146;
@@ -23,3 +23,14 @@ export async function hasForeignGrantTables(server: MysqldServer, session: Mysql
     throw error;
   }
 }
+
+/**
+ * Whether only a restart can repair a replica's accounts. A replicated account change may already have
+ * reloaded the foreign tables, in which case the agent cannot log in to inspect them.
+ * @throws Error if the query fails for another reason
+ */
+export const needsAccountRepair = (server: MysqldServer, session: MysqlSession): Promise<boolean> =>
+  hasForeignGrantTables(server, session).catch((error: unknown) => {
+    if (getMysqlErrorNumber(error) === ER_ACCESS_DENIED) return true;
+    throw error;
+  });

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { openFenceSessions } from "../mysqld/boot";
-import { hasForeignGrantTables } from "../mysqld/foreignTables";
+import { needsAccountRepair } from "../mysqld/foreignTables";
 import { saveLastGoodConfigIfMissing } from "../mysqld/lastGoodOptions";
 import type { ManagedMysqldOptions } from "../mysqld/options";
 import type { MysqldServer } from "../mysqld/server";
@@ -179,7 +179,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
       // If an action has started in the meantime, it decides what should run.
       if (this.observer.following === undefined) return;
       // Account changes keep failing until a restart has repaired the grant tables.
-      if (await hasForeignGrantTables(this.server, session)) await this.server.kill();
+      if (await needsAccountRepair(this.server, session)) await this.server.kill();
       else await session.query(START_APPLIER_SQL);
     });
   }
