@@ -28,7 +28,7 @@ export const PERSISTENT_SESSIONS_BY_ROLE = {
 /** All other sessions are closed after this idle time. */
 export const SESSION_IDLE_TIMEOUT_MS = 10_000;
 
-/** Covers up to 14 agent sessions, one connection per replica, and the connections of a clone. */
+/** Covers up to 15 agent sessions, one connection per replica, and the connections of a clone. */
 const RESERVED_CONNECTIONS = 24;
 /** The largest value that MySQL accepts. */
 const MAX_CONNECTIONS = 100_000;

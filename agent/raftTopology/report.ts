@@ -16,6 +16,7 @@ import type { TopologyStatusReport } from "../topology/member";
 import type { ActiveWriteThrottle } from "./catchUp";
 import { buildMembershipChangeStatus, buildPeerStatuses } from "./peerStatus";
 import { getStartOrPromotionError, describeRaftPhase } from "./phase";
+import { mayStillAcceptWrites } from "./swapReadiness";
 import type { ServingStateInput } from "./serving";
 
 export interface RaftStatusInput extends ServingStateInput {
@@ -41,7 +42,7 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     crowd,
   };
   return {
-    closed: state.intent?.stopped === true,
+    closed: state.intent?.stopped === true && !mayStillAcceptWrites(state),
     membership: buildMembershipChangeStatus(state, now, wall),
     waitsFor: describeMembershipWait(state, now),
     secondZone: buildZoneDurabilityStatus(state, now),

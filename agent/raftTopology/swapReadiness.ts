@@ -7,8 +7,12 @@ export const getDataSwapReadiness = (state: RaftState): DataSwapReadiness => ({
   ledLast: state.durable.ledTerm === state.durable.term,
 });
 
+/** A primary that has stepped down counts until its fence has finished. */
+export const mayStillAcceptWrites = ({ role, writable, fencing }: RaftState): boolean =>
+  role.role === "leader" || writable || fencing;
+
 function findSwapBlocker(state: RaftState): string | undefined {
-  const { durable, role, intent, dataless, writable, fencing, shuttingDown } = state;
+  const { durable, intent, dataless, shuttingDown } = state;
   if (dataless) return "is a witness and has no data";
   if (shuttingDown) return "is shutting down";
   // Unless the cluster is stopped, another member could be elected with the data that is being replaced.
@@ -16,5 +20,5 @@ function findSwapBlocker(state: RaftState): string | undefined {
   const isAlone = durable.config?.voters.length === 1;
   if (intent?.stopped !== true && !isAlone)
     return "has not been notified yet that the cluster is closed to clients";
-  return role.role === "leader" || writable || fencing ? "has not closed to clients yet" : undefined;
+  return mayStillAcceptWrites(state) ? "has not closed to clients yet" : undefined;
 }

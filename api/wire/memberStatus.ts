@@ -150,7 +150,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   generation: numberSchema,
   /** The epoch of the agent's current intent, if it has one. */
   epoch: maybe(numberSchema),
-  /** Whether the current intent forbids electing a primary. 0.1.0 omits this. */
+  /** Whether the intent forbids electing a primary, and this member accepts no writes. 0.1.0 omits this. */
   closed: maybe(booleanSchema),
   /** The cluster that the volume belongs to. Absent until the member has joined one. */
   clusterId: maybe(stringSchema),

@@ -37,12 +37,12 @@ const queryAsRoot = (sql: string): Promise<Record<string, unknown>[]> => {
   return queryOnNewConnection({ socketPath: `${primary.directory}/run/mysqld.sock`, user, password }, sql);
 };
 
-test("the primary's agent uses at most eight connections", async () => {
+test("the primary's agent uses at most nine connections", async () => {
   const own = "SELECT COUNT(*) n FROM performance_schema.processlist WHERE user = 'porpoise'";
-  // This query adds one connection.
+  // Seven are persistent, two poll the accounts, and this query adds one.
   await waitUntil(
     "the agent to become idle",
-    async () => Number((await primary.sql(own))[0]?.["n"]) <= 9,
+    async () => Number((await primary.sql(own))[0]?.["n"]) <= 10,
     30_000,
   );
 });
