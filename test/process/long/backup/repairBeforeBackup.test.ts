@@ -8,7 +8,7 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 
 test("a voter's clone interrupts a backup, which waits and then succeeds", async () => {
-  const config = { clone_max_data_bandwidth: "4" }; // The repair outlasts the Job's first pause.
+  const config = { clone_max_data_bandwidth: "2" }; // The repair outlasts the Job's first pause.
   const cluster = await LoopbackCluster.start({
     net: 167,
     template: true,

@@ -39,7 +39,7 @@ async function expectCleanRestart(): Promise<void> {
   await b.mysql.stop({ clean: true, limitMs: 50_000 });
   const end = () => b.logged.find((line) => line.includes(`mysqld ${pid} exited`));
   await waitUntil("mysqld to exit", () => end() !== undefined);
-  expect(end()).toContain("code 0");
+  expect(end(), b.logged.slice(-80).join("\n")).toContain("code 0");
   wire.allow(Infinity);
   await b.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await b.run(1, toFollow);

@@ -48,7 +48,7 @@ const SPLIT_TABLES = {
     "a CHAR(9) CHARACTER SET latin1, b VARCHAR(9) CHARACTER SET utf8, PRIMARY KEY (a, b)",
     "ELT(1 + n % 3, 'Ä', '', 'z'), CONCAT('é', n)",
   ],
-  bytes: ["a BINARY(16) PRIMARY KEY, b VARCHAR(9) CHARACTER SET sjis", "UNHEX(MD5(n)), '表'"],
+  bytes: ["a BINARY(16) PRIMARY KEY, b VARCHAR(9) CHARACTER SET sjis", "UNHEX(LEFT(SHA2(n, 256), 32)), '表'"],
   dates: [
     "a DATE, b DATETIME(3), PRIMARY KEY (a, b)",
     "ELT(1 + n % 3, '0000-00-00', '2020-02-30', '2020-03-01'), '2020-01-01' + INTERVAL n SECOND",
@@ -57,7 +57,7 @@ const SPLIT_TABLES = {
 };
 const UNSPLIT_TABLES = {
   duplicates: ["a INT, b INT", "n % 2, NULL"],
-  prefixed: ["a VARCHAR(40), b INT, PRIMARY KEY (a(20))", "MD5(n), n"],
+  prefixed: ["a VARCHAR(40), b INT, PRIMARY KEY (a(20))", "LEFT(SHA2(n, 256), 32), n"],
 };
 
 beforeAll(async () => {
