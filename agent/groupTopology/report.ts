@@ -26,7 +26,7 @@ export function buildGroupStatusReport({ state, wanted, now }: GroupStatusInput)
   const isWanted = ({ from }: ReceivedGroupMessage): boolean =>
     wanted?.members.includes(getInstanceName(from)) !== false;
   return {
-    closed: wanted?.stopped === true && !acceptsClientWrites(state),
+    closed: wanted?.stopped === true && state.leadership === "none" && !acceptsClientWrites(state),
     group: buildGroupSummary(state, others),
     waitsFor: leads && wanted ? describeMissingMembers(state, wanted, others) : undefined,
     peers: leads ? state.others.filter(isWanted).map((other) => buildPeerStatus(other, now)) : undefined,

@@ -333,11 +333,16 @@ function formatOptionValue(value: string | undefined): string {
   return /^-?\d+(\.\d+)?$/.test(value) ? value : escape(value);
 }
 
+/**
+ * The threads that apply transactions. replication_applier_status_by_worker lists them too, but reading it
+ * while they exit can crash mysqld (mysql.md, Half-received transactions).
+ */
+export const APPLIER_WORKER_THREADS = `performance_schema.threads
+  WHERE (name IN ('thread/sql/replica_worker', 'thread/sql/slave_worker')
+    OR (name IN ('thread/sql/replica_sql', 'thread/sql/slave_sql') AND @@global.replica_parallel_workers = 0))`;
+
 /** Selects the connection ids of the applier's workers. Killing one rolls back its current transaction. */
-export const APPLIER_WORKERS_QUERY = `SELECT t.processlist_id id
-  FROM performance_schema.replication_applier_status_by_worker w
-  JOIN performance_schema.threads t ON t.thread_id = w.thread_id
-  WHERE t.processlist_id IS NOT NULL`;
+export const APPLIER_WORKERS_QUERY = `SELECT processlist_id id FROM ${APPLIER_WORKER_THREADS} AND processlist_id IS NOT NULL`;
 
 /** Finds these replicas' dump threads by the server UUID that each reports, whatever its address. */
 export const buildDumpThreadsByUuidQuery = (uuids: readonly string[]): string => `SELECT t.processlist_id id

@@ -6,13 +6,14 @@
 import { getErrorMessage } from "../../lib/errorMessage";
 import type { MysqldServer } from "../mysqld/server";
 import type { SqlRow } from "../mysqld/session";
+import { APPLIER_WORKER_THREADS } from "../mysqld/sql";
 
 /** A lag of a second or two is normal under load. */
 const MIN_LAG_MS = 5_000;
 const CHECK_INTERVAL_MS = 10_000;
 const QUERY_TIMEOUT_MS = 2_000;
 
-const WORKERS = "SELECT thread_id FROM performance_schema.replication_applier_status_by_worker";
+const WORKERS = `SELECT thread_id FROM ${APPLIER_WORKER_THREADS}`;
 
 /**
  * Selects a metadata lock that a worker is waiting for, and its oldest holder. An open transaction holds such

@@ -181,7 +181,9 @@ export class BinlogApplier {
   private async readState(): Promise<ApplierState> {
     const [executed] = await this.server.query("SELECT @@GLOBAL.gtid_executed gtids");
     const [status = {}] = await this.server.query("SHOW REPLICA STATUS");
-    const workers = await this.server.query(WORKERS);
+    // Reading the workers while they exit can crash mysqld, and they exit when the channel rejects an event.
+    const isReading = String(status["Replica_SQL_Running"]) === "Yes" && !hasReadAllLogs(status);
+    const workers = isReading ? [] : await this.server.query(WORKERS);
     return { executed: parseGtidSet(String(executed?.["gtids"])), ...evaluateApplierStatus(status, workers) };
   }
 
@@ -212,10 +214,13 @@ interface ApplierStatus {
 
 type ApplierState = ApplierStatus & { readonly executed: GtidSet };
 
+const hasReadAllLogs = (status: SqlResultRow): boolean =>
+  String(status["Replica_SQL_Running_State"]).includes("has read all relay log");
+
 /** Combines `SHOW REPLICA STATUS` with the workers' status, which names the failed transaction. */
 export function evaluateApplierStatus(status: SqlResultRow, workers: readonly SqlResultRow[]): ApplierStatus {
   const isIdle =
-    String(status["Replica_SQL_Running_State"]).includes("has read all relay log") &&
+    hasReadAllLogs(status) &&
     workers.every(({ applying }) => String(applying ?? "") === "");
   if (String(status["Replica_SQL_Running"]) === "Yes") return { isIdle };
   const worker = workers.find(({ number }) => Number(number) !== 0);
