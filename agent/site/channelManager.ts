@@ -159,6 +159,8 @@ export class SiteChannelManager {
 
   private async readApplierError(status: SqlRow | undefined): Promise<ApplierError | undefined> {
     if (!status || Number(status["Last_SQL_Errno"] ?? 0) === 0) return undefined;
+    // Reading the workers while they exit can crash mysqld (mysql.md, Half-received transactions).
+    if (status["Replica_SQL_Running"] === "Yes") return undefined;
     const [worker] = await this.session.query(READ_WORKER_ERROR, QUERY_TIMEOUT_MS);
     return parseApplierError(status, worker);
   }

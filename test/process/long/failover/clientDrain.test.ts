@@ -46,9 +46,11 @@ async function waitForReader(): Promise<LoopbackInstance> {
 async function switchOver(to?: string): Promise<void> {
   const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
-  expect(await primary.requestAgent("POST", "/v1/transfer", { to, reason: "a test" })).toMatchObject({
-    status: 200,
-  });
+  // The primary learns only with a later heartbeat that a restarted replica is eligible again.
+  await waitUntil(
+    "the primary to accept the switchover",
+    async () => (await primary.requestAgent("POST", "/v1/transfer", { to, reason: "a test" })).status === 200,
+  );
   await cluster.waitForPrimary({ above: term });
 }
 
