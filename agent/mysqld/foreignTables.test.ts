@@ -4,7 +4,8 @@ import { needsAccountRepair } from "./foreignTables";
 const secrets = { system: { username: "porpoise", password: "a" } };
 const check = (query: () => Promise<unknown>) =>
   needsAccountRepair({ options: { secrets: async () => secrets } } as never, { query } as never);
-const failWith = (errno: number) => () => Promise.reject(Object.assign(new Error(`error ${errno}`), { errno }));
+const failWith = (errno: number) => () =>
+  Promise.reject(Object.assign(new Error(`error ${errno}`), { errno }));
 
 test.each([
   ["the agent's accounts exist", async () => [{ user: "porpoise" }], false],

@@ -419,7 +419,10 @@ test.each([
   [{}, true],
   [{ fencing: true }, false],
   [{ writable: true }, false],
-])("a stopped member with %o reports closed: %s, so that a data swap is not requested early", (change, closed) => {
-  const state = voter({ intent: { ...intent, stopped: true }, ...change });
-  expect(buildRaftStatusReport({ state, now: 0, wall: 0, snapshot: {} } as never).closed).toBe(closed);
-});
+])(
+  "a stopped member with %o reports closed: %s, so that a data swap is not requested early",
+  (change, closed) => {
+    const state = voter({ intent: { ...intent, stopped: true }, ...change });
+    expect(buildRaftStatusReport({ state, now: 0, wall: 0, snapshot: {} } as never).closed).toBe(closed);
+  },
+);

@@ -96,7 +96,10 @@ function parseResult<Result extends object>(ended: NonNullable<Terminated>): Bac
 
 function describeExit(ended: Terminated): string {
   const why = ended?.reason === undefined ? "" : ` (${ended.reason})`;
-  const hint = ended?.reason === "OOMKilled" ? " It ran out of memory. For a backup or restore, raise the cluster's spec.backup.job.memoryLimit." : "";
+  const hint =
+    ended?.reason === "OOMKilled"
+      ? " It ran out of memory. For a backup or restore, raise the cluster's spec.backup.job.memoryLimit."
+      : "";
   return `The Job's container exited with code ${ended?.exitCode ?? "unknown"}${why} without reporting an error.${hint}`;
 }
 

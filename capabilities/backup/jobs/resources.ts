@@ -41,7 +41,11 @@ export function applyConfiguredMemoryLimit(
   { spec }: DefaultedCluster,
 ): V1ResourceRequirements {
   const [current, configured] = [resources.limits?.["memory"], spec.backup?.job?.memoryLimit];
-  if (current === undefined || configured === undefined || parseQuantity(configured) <= parseQuantity(current))
+  if (
+    current === undefined ||
+    configured === undefined ||
+    parseQuantity(configured) <= parseQuantity(current)
+  )
     return resources;
   return { ...resources, limits: { ...resources.limits, memory: canonicaliseQuantity(configured) } };
 }

@@ -219,9 +219,7 @@ const hasReadAllLogs = (status: SqlResultRow): boolean =>
 
 /** Combines `SHOW REPLICA STATUS` with the workers' status, which names the failed transaction. */
 export function evaluateApplierStatus(status: SqlResultRow, workers: readonly SqlResultRow[]): ApplierStatus {
-  const isIdle =
-    hasReadAllLogs(status) &&
-    workers.every(({ applying }) => String(applying ?? "") === "");
+  const isIdle = hasReadAllLogs(status) && workers.every(({ applying }) => String(applying ?? "") === "");
   if (String(status["Replica_SQL_Running"]) === "Yes") return { isIdle };
   const worker = workers.find(({ number }) => Number(number) !== 0);
   const failure = String(worker?.["message"] ?? status["Last_SQL_Error"] ?? "");

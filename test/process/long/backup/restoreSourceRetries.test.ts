@@ -36,6 +36,7 @@ import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../..
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { resolveMysqlClientCommands } from "../../../dumps/clients";
 import { declareRestoreAccount } from "../../restoreLogin";
+import { freezeProcess } from "../../../kit/process/freeze";
 
 const ROWS = [{ id: 1 }, { id: 2 }];
 const MAX_ATTEMPTS = 30;
@@ -190,7 +191,7 @@ describe("a snapshot", () => {
     taken = join(cluster.directory, "taken");
     await primary.sql("FLUSH LOCAL ENGINE LOGS");
     const pid = await primary.mysqldPid();
-    process.kill(pid, "SIGSTOP");
+    await freezeProcess(pid);
     try {
       execFileSync("cp", ["-a", join(primary.directory, "data"), taken]);
     } finally {

@@ -27,6 +27,7 @@ import {
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable, UniqueIdWriter } from "../../writers";
+import { freezeProcess } from "../../../kit/process/freeze";
 
 const NET = 93;
 const NEW_ID = "7d3c1a52-0000-4000-8000-000000000193";
@@ -100,7 +101,7 @@ const copy = (from: string, to: string): void => void execFileSync("cp", ["-a", 
 async function takeSnapshot(name: string): Promise<string> {
   const taken = join(cluster.directory, name);
   const pid = await source.mysqldPid();
-  process.kill(pid, "SIGSTOP");
+  await freezeProcess(pid);
   try {
     copy(getVolumePath(source), taken);
   } finally {

@@ -124,8 +124,10 @@ test("admission accepts every MySQL default value", () => {
     ({ option, value }) =>
       !SUPERSEDED_MYSQL_OPTIONS.includes(option) && !isAcceptedByAdmission(option, value),
   );
-  // The default buffer pool exceeds the sample cluster's memory, so admission is right to reject it.
-  expect(refused.filter(({ option }) => option !== "innodb_buffer_pool_size")).toEqual([]);
+  // The default buffer pool exceeds the sample cluster's memory, and a pod's /tmp is not for MySQL's files.
+  expect(
+    refused.filter(({ option }) => option !== "innodb_buffer_pool_size" && !option.endsWith("tmpdir")),
+  ).toEqual([]);
   expect(checked.length).toBeGreaterThan(listMysqlOptionNames(TESTED_MYSQL_SERIES).length / 2);
 });
 

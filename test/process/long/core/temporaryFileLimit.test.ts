@@ -103,9 +103,17 @@ test.each([
 
 test("a sort within the temporary file limit succeeds", async () => {
   await (await client()).query("DROP TABLE other");
+  await waitUntil("the killed sessions to release their temporary tablespaces", async () => {
+    const [row] = await leader.sql(
+      "SELECT SUM(size) bytes FROM information_schema.innodb_session_temp_tablespaces",
+    );
+    return Number(row["bytes"]) < 2 ** 24;
+  });
   const app = await client();
-  const sort = "SELECT COUNT(r) n FROM (SELECT ROW_NUMBER() OVER (ORDER BY pad) r FROM pads) s";
+  // The sort holds several copies of its rows, which for the whole table would come close to the limit.
+  const count = (TABLE_MIB * 1_024) / 2;
+  const sort = `SELECT COUNT(r) n FROM (SELECT ROW_NUMBER() OVER (ORDER BY pad) r FROM pads WHERE id <= ${count}) s`;
   const [rows] = await app.query(sort);
-  expect(Number((rows as { n: unknown }[])[0]?.n)).toBeGreaterThan(TABLE_MIB * 1_000);
+  expect(Number((rows as { n: unknown }[])[0]?.n)).toBe(count);
   app.destroy();
 });

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { SITE_WAIT_TIMEOUT_MS, TwoSiteHarness } from "../../twoSites";
+import { freezeProcess } from "../../../kit/process/freeze";
 
 const sites = new TwoSiteHarness(146);
 
@@ -36,7 +37,7 @@ test("does not forward an unacknowledged commit that a failover discards", async
   // A frozen mysqld acknowledges nothing, while its agent keeps the primary's lease alive.
   const replicas = source.instances.filter((each) => each !== primary);
   const frozen = await Promise.all(replicas.map((each) => each.mysqldPid()));
-  for (const pid of frozen) process.kill(pid, "SIGSTOP");
+  for (const pid of frozen) await freezeProcess(pid);
   const outcome = client.query("INSERT INTO app.ids VALUES ('unacknowledged')").then(
     () => "OK",
     () => "error",
@@ -54,6 +55,8 @@ test("does not forward an unacknowledged commit that a failover discards", async
   };
   const before = await heartbeats();
   await waitUntil("two more heartbeats of the link", async () => (await heartbeats()) >= before + 2);
+
+  expect(await Promise.race([outcome, "waiting"])).toBe("waiting");
 
   // Killing the frozen replicas discards the transaction in their socket buffers.
   await Promise.all(source.instances.map((each) => each.end()));

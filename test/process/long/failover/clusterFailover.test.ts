@@ -8,6 +8,7 @@ import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/clu
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { NO_DATA_LOSS, createWriterTable, runFaultUnderWrites, checkDataIntegrity } from "../../writers";
+import { freezeProcess } from "../../../kit/process/freeze";
 
 let cluster: LoopbackCluster;
 
@@ -109,7 +110,7 @@ test("fails over from a frozen mysqld, which is killed and rejoins", async () =>
   const { term } = await primary.status();
   const pid = await primary.mysqldPid();
   const { writers } = await runFaultUnderWrites(cluster, "hangs", async () => {
-    process.kill(pid, "SIGSTOP"); // No SIGCONT follows: fencing kills the process.
+    await freezeProcess(pid); // No SIGCONT follows: fencing kills the process.
     await waitUntil("another primary", async () => (await cluster.endpoint())?.instance !== primary.name);
   });
   const next = await cluster.waitForPrimary({ above: term });

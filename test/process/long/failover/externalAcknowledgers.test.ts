@@ -21,6 +21,7 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgents } from "../../../kit/process/releasedAgents";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { ExternalTestServer } from "../../externalServer";
+import { freezeProcess } from "../../../kit/process/freeze";
 
 const INIT_CONNECT = "SET @greeting = 'a;b'";
 let directory: string;
@@ -85,7 +86,7 @@ const insert = () => primary.sql("INSERT INTO shop.items VALUES ()");
 /** Whether a commit returns OK within the time while the mysqld of every voting replica is frozen. */
 async function commitsWithoutVoters(withinMs: number): Promise<boolean> {
   const pids = await Promise.all(replicas().map((replica) => replica.mysqldPid()));
-  for (const pid of pids) process.kill(pid, "SIGSTOP");
+  for (const pid of pids) await freezeProcess(pid);
   const commit = insert().then(() => true);
   try {
     return await Promise.race([commit, sleep(withinMs).then(() => false)]);

@@ -18,6 +18,7 @@ import {
   checkDataIntegrity,
   UniqueIdWriter,
 } from "../../writers";
+import { freezeProcess } from "../../../kit/process/freeze";
 
 /** The shutdown timeout of a pod with the default grace period. */
 const DEFAULT_SHUTDOWN_LIMIT_MS = "115000";
@@ -93,7 +94,7 @@ async function stopSlowly(instance: LoopbackInstance): Promise<{ pid: number; en
   const before = await countShutdowns();
   const ended = instance.terminate(150_000);
   await waitUntil("mysqld shuts down", async () => (await countShutdowns()) > before);
-  process.kill(pid, "SIGSTOP");
+  await freezeProcess(pid);
   return { pid, ended };
 }
 

@@ -25,6 +25,7 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { freezeProcess } from "../../../kit/process/freeze";
 
 const CLIENT_ADDRESS = "127.0.173.200";
 const IDENTIFIED = `IDENTIFIED BY '${BINLOG_PASSWORD}'`;
@@ -206,7 +207,7 @@ test("the three consumers end with the cluster's rows, while a direct one receiv
 /** The frozen replicas are killed, because they would otherwise read the tail from their socket buffers. */
 async function losePrimaryWithTail(term: number): Promise<void> {
   const pids = await Promise.all(listReplicas().map((replica) => replica.mysqldPid()));
-  for (const pid of pids) process.kill(pid, "SIGSTOP");
+  for (const pid of pids) await freezeProcess(pid);
   await sleep(1_500); // The duration of the fault.
   await primary.end();
   for (const pid of pids) process.kill(pid, "SIGKILL");
