@@ -56,7 +56,7 @@ test("does not forward an unacknowledged commit that a failover discards", async
   const before = await heartbeats();
   await waitUntil("two more heartbeats of the link", async () => (await heartbeats()) >= before + 2);
 
-  expect(await Promise.race([outcome, "waiting"])).toBe("waiting");
+  expect(await Promise.race([outcome, Promise.resolve("waiting")])).toBe("waiting");
 
   // Killing the frozen replicas discards the transaction in their socket buffers.
   await Promise.all(source.instances.map((each) => each.end()));
