@@ -11,7 +11,7 @@ let installation: TestInstallation;
 
 beforeAll(async () => {
   installation = await TestInstallation.start(2);
-}, 180_000);
+});
 
 afterAll(() => installation?.stop());
 

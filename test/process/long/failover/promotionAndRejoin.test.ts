@@ -9,6 +9,7 @@ import { containsGtidSet, parseGtidSet, type GtidText } from "../../../../api/my
 import type { ElectedLeaderInfo, MysqldAction } from "../../../../agent/raft/types";
 import { readLastBinlogName, overwriteWithZeros, decodeDiscardedBinlog } from "../../binaryLogs";
 import { readStableChecksums } from "../../checksums";
+import { waitForBuiltInAccounts } from "../../firstTerm";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
@@ -100,6 +101,7 @@ test("three empty members start fenced and without GTIDs", async () => {
 test("the first primary commits its barrier, accepts writes and replicates the built-in accounts", async () => {
   await promote({ leader: a, followers: [b, c], term: 1, electedSet: "" });
   expect(parseGtidSet(await a.executed()).get(LAB_CLUSTER_ID)).toEqual([[1, 1]]);
+  await waitForBuiltInAccounts(a);
   await waitUntil("the application's account", async () => {
     const rows = await c.sql("SELECT 1 FROM mysql.user WHERE user = 'app'");
     return rows.length > 0;

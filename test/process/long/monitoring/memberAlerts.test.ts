@@ -282,6 +282,8 @@ describe("member alerts", () => {
         return Date.now();
       },
       ends: () => writeDirectlyToReplica(replica, "DROP TABLE app.in_the_way"),
+      // The agent retries the applier once a minute, and the rule's average then needs another 90 s.
+      limitMs: SLOW_MS,
     });
   });
 
