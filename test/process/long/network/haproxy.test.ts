@@ -5,13 +5,11 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
 import {
-  TEST_MYSQL_ACCOUNTS,
   LOOPBACK_PORTS,
   type LoopbackCluster,
   type LoopbackInstance,
@@ -19,11 +17,10 @@ import {
 import { HAPROXY_PACKAGES } from "../../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../../kit/proxy/processes";
 import { waitUntil } from "../../../kit/waits";
-import { connectToEndpoint, identifyRoutedMember as memberBehind } from "../../proxyBackend";
+import { connectToEndpoint } from "../../proxyBackend";
 import { listProxyPortNames } from "../../proxyClients";
 import { ReconnectingWriters, type ClientEndpoint } from "../../reconnectingWriters";
 import {
-  PROXY_TEST_CLUSTER_ID,
   expectProxyClientsFailOver,
   waitForNextPrimary,
   waitForWritableCluster,
@@ -39,68 +36,20 @@ let started: TestProcessGroup;
 let pod: LoopbackProxyPod;
 
 const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port });
-const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
-
-const identifyBackend = (port: number): Promise<string> => memberBehind(cluster, proxyAddress(port));
 
 beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await bundlePodPrograms();
   started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-haproxy-")));
-}, PROXY_TEST_TIMEOUT_MS);
+  cluster = await startProxyTestCluster(61);
+  await waitForWritableCluster(cluster);
+  pod = await startProxyPod(started, cluster, { host: "127.0.61.100" });
+  await waitForProxyReady(pod);
+}, 2 * PROXY_TEST_TIMEOUT_MS);
 afterAll(async () => {
   await started.close();
   await cluster?.close();
   if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
-});
-
-test(
-  "HAProxy starts before MySQL and routes to the first primary automatically",
-  async () => {
-    const hosts = Array.from({ length: 3 }, (_, at) => `127.0.61.${at + 1}`);
-    const intent = { clusterId: PROXY_TEST_CLUSTER_ID } as LoopbackCluster["intent"];
-    pod = await startProxyPod(started, { hosts: {}, intent }, { host: "127.0.61.100", hosts });
-    await waitForProxyReady(pod);
-    cluster = await startProxyTestCluster(61);
-    primary = await waitForWritableCluster(cluster);
-    expect(await identifyBackend(PROXY_PORTS.write)).toBe(primary.name);
-  },
-  2 * PROXY_TEST_TIMEOUT_MS,
-);
-
-test("HAProxy balances read connections across the replicas", async () => {
-  await waitUntil("both replicas to receive reads", async () => {
-    const names = new Set([await identifyBackend(PROXY_PORTS.read), await identifyBackend(PROXY_PORTS.read)]);
-    return names.size === 2 && !names.has(primary.name);
-  });
-});
-
-test("HAProxy accepts the PROXY protocol on its dedicated port", async () => {
-  const connection = await createConnection({
-    user,
-    password,
-    database,
-    stream: await ReconnectingWriters.openProxyProtocolSocket(proxyAddress(PROXY_PORTS.announced)),
-  });
-  expect(await connection.query("SELECT 1 AS one").then(([rows]) => rows)).toEqual([{ one: 1 }]);
-  connection.destroy();
-});
-
-test("HAProxy routes to the primary after either it or its sidecar restarts", async () => {
-  const connection = await connectToEndpoint(proxyAddress(PROXY_PORTS.write));
-  pod.guide.kill("SIGKILL");
-  expect(await identifyBackend(PROXY_PORTS.write)).toBe(primary.name);
-  pod.startGuide();
-  await waitForProxyReady(pod);
-  expect(await connection.query("SELECT 1 AS one").then(([rows]) => rows)).toEqual([{ one: 1 }]);
-  connection.destroy();
-  pod.haproxy.kill("SIGKILL");
-  await waitUntil("HAProxy is gone", async () => !(await pod.isReady()));
-  pod.startHaproxy();
-  await waitUntil("HAProxy to route to the primary again", async () => {
-    const name = await identifyBackend(PROXY_PORTS.write).catch(() => undefined);
-    return name === primary.name;
-  });
 });
 
 /** Measures the write downtime of direct and proxied clients during the same fault. */

@@ -73,9 +73,9 @@ async function prepare(): Promise<void> {
   await store(SAMPLE_WEB_USER);
 }
 
-/** These commands need a stopped cluster or a fenced member, which the fixture does not have. */
+/** These commands need a stopped cluster, a fenced member or a migration, which the fixture does not have. */
 const needsEarlierOperation = ([verb = ""]: readonly string[]): boolean =>
-  ["start", "unfence"].includes(verb);
+  ["start", "unfence", "skip"].includes(verb);
 const commandLines = PLUGIN_ACTION_COMMAND_LINES.filter((line) => !needsEarlierOperation(line)).map(
   (line) => [line.join(" "), line] as const,
 );
@@ -84,6 +84,12 @@ test.each(commandLines)("admission accepts kubectl porpoise %s", async (_, line)
   const { out, err, code } = await runCommand(...line, "-n", "retail", "--dry-run");
   expect([err.includes("error:") && err, code]).toEqual([false, 0]);
   expect(out).toContain("metadata:\n");
+});
+
+test("admission rejects skip only because the cluster is not migrating", async () => {
+  const line = PLUGIN_ACTION_COMMAND_LINES.find(([verb]) => verb === "skip") ?? [];
+  const { err } = await runCommand(...line, "-n", "retail", "--dry-run");
+  expect(err).toContain("denied the request: spec.type: shop does not replicate from an external server");
 });
 
 test("the plugin prints an admission error unchanged", async () => {

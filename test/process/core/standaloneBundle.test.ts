@@ -6,16 +6,16 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { bundleStandaloneModule } from "../../scripts/images/standalone";
-import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
-import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
+import { bundleStandaloneModule } from "../../../scripts/images/standalone";
+import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
+import { startOperatorProcesses, type OperatorProcesses } from "../../kit/apiserver/module";
 import {
   installCrds,
   createKubeClientFromFile,
   startApiServer,
   type TestApiServer,
-} from "../kit/apiserver/start";
-import { waitUntil } from "../kit/waits";
+} from "../../kit/apiserver/start";
+import { waitUntil } from "../../kit/waits";
 
 let api: TestApiServer;
 let porpoise: OperatorProcesses;

@@ -4,13 +4,13 @@
  * failover within a site.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
-import type { SitePrimaryClient } from "../../../../capabilities/core/run/siteClients";
-import { switchOverSites } from "../../../../capabilities/failover/sites/siteSwitchover";
-import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../checksums";
-import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../../twoSites";
-import { measureLongestWriteGapMs, UniqueIdWriter } from "../../writers";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import type { SitePrimaryClient } from "../../../capabilities/core/run/siteClients";
+import { switchOverSites } from "../../../capabilities/failover/sites/siteSwitchover";
+import { waitUntil } from "../../kit/waits";
+import { queryExecutedGtidText } from "../checksums";
+import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../twoSites";
+import { measureLongestWriteGapMs, UniqueIdWriter } from "../writers";
 
 /** The pause between rows. On a busy machine the standby cannot keep up with unthrottled writers. */
 const PAUSE_MS = 100;
