@@ -7,11 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
 import { bundlePodPrograms } from "../../../scripts/images/bundle";
 import { TestProcessGroup } from "../../kit/monitoring/processes";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  type LoopbackCluster,
-  type LoopbackInstance,
-} from "../../kit/process/cluster";
+import { TEST_MYSQL_ACCOUNTS, type LoopbackCluster, type LoopbackInstance } from "../../kit/process/cluster";
 import { HAPROXY_PACKAGES } from "../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../kit/proxy/processes";
 import { waitUntil } from "../../kit/waits";
@@ -100,5 +96,8 @@ test("HAProxy routes writes to the new primary after a failover", async () => {
   process.kill(await primary.mysqldPid(), "SIGKILL");
   await waitForNextPrimary(cluster, term);
   const { name } = await cluster.waitForPrimary({ above: term, limitMs: PROXY_TEST_TIMEOUT_MS });
-  await waitUntil("writes to reach the new primary", async () => (await identifyBackend(PROXY_PORTS.write)) === name);
+  await waitUntil(
+    "writes to reach the new primary",
+    async () => (await identifyBackend(PROXY_PORTS.write)) === name,
+  );
 });

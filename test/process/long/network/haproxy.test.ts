@@ -9,11 +9,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
-import {
-  LOOPBACK_PORTS,
-  type LoopbackCluster,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
+import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { HAPROXY_PACKAGES } from "../../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../../kit/proxy/processes";
 import { waitUntil } from "../../../kit/waits";

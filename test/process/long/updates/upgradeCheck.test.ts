@@ -83,7 +83,7 @@ test("on 8.0 the checks name what 8.4 and 9.7 break, and nothing else", async ()
     "CREATE EVENT old.e ON SCHEDULE EVERY 1 DAY DISABLE DO PURGE MASTER LOGS BEFORE NOW()",
   ]);
   const findings = await checkUpgrade("8.4");
-  await mysql.run(["DROP DATABASE old"]);
+  await mysql.run(["DROP DATABASE old", "CREATE DATABASE other"]);
   expect
     .soft(findings)
     .toEqual(
