@@ -59,6 +59,7 @@ const OPTIONS_BY_ENTRY_POINT: Readonly<Record<string, BundleOptions>> = {
     keepNames: false,
   },
   "workloads/backup/main.ts": { minify: true },
+  "workloads/metrics/main.ts": { minify: true },
   "workloads/proxy/main.ts": { minify: true, plugins: [omitEncodingTablesPlugin] },
 };
 
