@@ -89,7 +89,7 @@ const VALUES_BY_PATH: readonly (readonly [RegExp, Values])[] = [
   // Quantities.
   [/requests\.cpu$/, quantity("m", 80, 160)],
   [/limits\.cpu$/, values(["1", "2"], ["2m", "2000"])],
-  [/\.(memory|ephemeral-storage|size|maxSize|rateLimit)$/, quantity("Mi", 1_024, 2_048)],
+  [/\.(memory|ephemeral-storage|size|maxSize|rateLimit|memoryLimit)$/, quantity("Mi", 1_024, 2_048)],
   [/autoGrow\.max$/, quantity("Gi", 8, 16)],
   [/autoGrow\.(at|by)$/, values(["90%"], ["90"])],
   [/Cluster\.instances$/, values([1, 3], [0, 2, 33])],

@@ -290,6 +290,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
       job: {
         deadline: `${n}h`,
         retries: n,
+        memoryLimit: `${n + 3}Gi`,
         pod: {
           labels: { a: `b${n}` },
           annotations: { a: `b${n}` },

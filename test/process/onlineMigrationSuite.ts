@@ -76,6 +76,12 @@ async function readAllContents(connection: Connection): Promise<Record<string, u
   }
 }
 
+/** MySQL 9.7 enables GTIDs by default, and earlier series do not. */
+const DISABLE_GTIDS = [
+  ...["ON_PERMISSIVE", "OFF_PERMISSIVE", "OFF"].map((mode) => `SET GLOBAL gtid_mode=${mode}`),
+  "SET GLOBAL enforce_gtid_consistency=OFF",
+];
+
 const ENABLE_GTIDS = [
   "SET GLOBAL enforce_gtid_consistency=ON",
   ...["OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"].map((mode) => `SET GLOBAL gtid_mode=${mode}`),
@@ -179,6 +185,7 @@ export function defineOnlineMigrationTests(origin: string): void {
       },
     };
     await external.run([
+      ...(series === "9.7" ? DISABLE_GTIDS : []),
       ...(isPlain || isMariadb ? [] : ENABLE_GTIDS),
       ...SHOP_FIXTURE_STATEMENTS,
       ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...CREATE_ALL_TYPE_TABLES],
