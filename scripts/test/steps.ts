@@ -50,7 +50,7 @@ export function defineVitestStep(
   files: readonly string[] = [],
   series?: string,
 ): TestStep {
-  // Shards of the long tests may run concurrently in one checkout.
+  // Two selections of one project's files may run concurrently in one checkout.
   const report = join(
     CHECKOUT_ROOT,
     "out",
