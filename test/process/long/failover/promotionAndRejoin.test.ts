@@ -266,7 +266,9 @@ test("errant transactions are saved and reported before a clone overwrites them"
   const gone = "m-9.00000000";
   expect(await c.tryRun(2, { verb: "clone", donor: gone, ...election, leader: gone })).toMatchObject({
     type: "cloneAborted",
-    reason: expect.stringMatching(/^failed to clone from m-9\.00000000: .*(ECONNREFUSED|ENOTFOUND)/),
+    reason: expect.stringMatching(
+      /^failed to clone from m-9\.00000000: .*(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)/,
+    ),
   });
   expect(await c.sql("SELECT @@super_read_only closed, @@offline_mode offline")).toEqual([
     { closed: 1, offline: 1 },
