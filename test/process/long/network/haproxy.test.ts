@@ -86,8 +86,11 @@ test(
   "HAProxy misroutes no write during a switchover",
   () =>
     compareWriteGaps("switchover", async () => {
-      const answer = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
-      expect(answer.status).toBe(200);
+      // The primary learns only with a later heartbeat that its replicas are eligible.
+      await waitUntil(
+        "the primary to accept the switchover",
+        async () => (await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" })).status === 200,
+      );
     }),
   2 * PROXY_TEST_TIMEOUT_MS,
 );
