@@ -8,6 +8,7 @@ import { TestProcessGroup } from "../../../kit/monitoring/processes";
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { PROXYSQL_BINARY_PATH, startProxysqlPod, waitForProxysqlReady } from "../../../kit/proxy/proxysql";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
 import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../proxyScenarios";
 
@@ -46,11 +47,7 @@ async function waitForReader(): Promise<LoopbackInstance> {
 async function switchOver(to?: string): Promise<void> {
   const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
-  // The primary learns only with a later heartbeat that a restarted replica is eligible again.
-  await waitUntil(
-    "the primary to accept the switchover",
-    async () => (await primary.requestAgent("POST", "/v1/transfer", { to, reason: "a test" })).status === 200,
-  );
+  await requestSwitchover(primary, to);
   await cluster.waitForPrimary({ above: term });
 }
 

@@ -12,6 +12,7 @@ import { TestProcessGroup } from "../../../kit/monitoring/processes";
 import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { HAPROXY_PACKAGES } from "../../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../../kit/proxy/processes";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
 import { connectToEndpoint } from "../../proxyBackend";
 import { listProxyPortNames } from "../../proxyClients";
@@ -84,14 +85,7 @@ test(
 
 test(
   "HAProxy misroutes no write during a switchover",
-  () =>
-    compareWriteGaps("switchover", async () => {
-      // The primary learns only with a later heartbeat that its replicas are eligible.
-      await waitUntil(
-        "the primary to accept the switchover",
-        async () => (await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" })).status === 200,
-      );
-    }),
+  () => compareWriteGaps("switchover", () => requestSwitchover(primary)),
   2 * PROXY_TEST_TIMEOUT_MS,
 );
 
