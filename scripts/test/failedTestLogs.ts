@@ -2,17 +2,15 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { summariseAgentLogs } from "./agentLogSummary";
-import { CHECKOUT_ROOT } from "../lib/directories";
+import { FAILURE_DIAGNOSTICS_DIR } from "./e2eRun";
 
-/** Each failed test leaves a folder here (test/e2e/diagnostics.ts). The next run deletes them. */
-const EVIDENCE = join(CHECKOUT_ROOT, "out", "e2e-failure");
 /** Enough lines to show a failed switchover and what preceded it. */
 const MAX_LINES_PER_TEST = 40;
 
 export function summariseFailedTestLogs(): readonly string[] {
-  if (!existsSync(EVIDENCE)) return [];
-  return readdirSync(EVIDENCE).map((test) => {
-    const folder = join(EVIDENCE, test);
+  if (!existsSync(FAILURE_DIAGNOSTICS_DIR)) return [];
+  return readdirSync(FAILURE_DIAGNOSTICS_DIR).map((test) => {
+    const folder = join(FAILURE_DIAGNOSTICS_DIR, test);
     const logs = readdirSync(folder)
       .filter((file) => file.endsWith(".log"))
       .map((file) => ({ pod: basename(file, ".log"), text: readFileSync(join(folder, file), "utf8") }));

@@ -4,10 +4,8 @@ import { join } from "node:path";
 import { readMemberStatuses, readInstancePods, type ClusterRef } from "../kit/cluster/read";
 import { awaitWithTimeout } from "../kit/waits";
 import { getFirstErrorLine } from "../kit/errors";
-import { TEST_OUTPUT_DIRECTORY } from "../kit/command/result";
+import { FAILURE_DIAGNOSTICS_DIR } from "../../scripts/test/e2eRun";
 import { kubectl } from "../../sandbox/kube";
-
-export const FAILURE_DIAGNOSTICS_DIR = join(TEST_OUTPUT_DIRECTORY, "e2e-failure");
 
 /** Saves logs, events and statuses. If an item cannot be read, its file holds the error instead. */
 export async function saveFailureDiagnostics(test: string, ref: ClusterRef, cause: unknown): Promise<string> {

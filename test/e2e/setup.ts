@@ -13,11 +13,10 @@ import { buildMysqlSeriesImage } from "../kit/seriesImage";
 import { loadImageArchive } from "../../sandbox/images";
 import { kubectl } from "../../sandbox/kube";
 import { withFileLock, readLockHolder, isLockHolderAlive } from "../../sandbox/lock";
-import { FAILURE_DIAGNOSTICS_DIR } from "./diagnostics";
+import { E2E_NAMESPACE, FAILURE_DIAGNOSTICS_DIR } from "../../scripts/test/e2eRun";
 import { clearWriteGaps, saveWriteGapResults } from "./writeGapResults";
-import { E2E_NAMESPACE } from "./sharedCluster";
 
-const LOCK_FILE = join(tmpdir(), "porpoise-e2e.lock");
+const LOCK_FILE = join(tmpdir(), `${E2E_NAMESPACE}.lock`);
 
 /** `name` is the project name from vitest.config.ts. */
 export default async function setup({ name }: { readonly name: string }): Promise<() => Promise<void>> {

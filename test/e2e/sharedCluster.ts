@@ -4,6 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { resourceNames } from "../../api/kinds/names";
+import { E2E_NAMESPACE } from "../../scripts/test/e2eRun";
 import {
   waitForHealthyCluster,
   readCluster,
@@ -20,7 +21,7 @@ import { saveFailureDiagnostics } from "./diagnostics";
 import { recordWriteGap } from "./writeGapResults";
 import { expectNoSpuriousElections } from "./spuriousElections";
 
-export const E2E_NAMESPACE = "porpoise-e2e";
+export { E2E_NAMESPACE };
 export const SHOP_CLUSTER: ClusterRef = { namespace: E2E_NAMESPACE, name: "shop" };
 
 /**

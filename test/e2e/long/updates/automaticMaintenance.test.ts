@@ -107,7 +107,7 @@ describe("automatic maintenance", () => {
       expect(latter).toBeGreaterThan(former ?? NaN);
 
       await writeCatalog(without);
-      await waitForConfigMessage(CLUB, /is waiting for cluster porpoise-e2e\/bank to be updated first/);
+      await waitForConfigMessage(CLUB, /is waiting for cluster \S+\/bank to be updated first/);
       await waitFor(
         "bank to leave the Ready phase",
         { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
