@@ -76,7 +76,7 @@ const offerExclusion = ({ kind }: ExcludableObject): string =>
 
 /** Reports the objects that could not be read, and the consequences of the exclusions. */
 export function describeSchemaScope(
-  { programs, excluded = [], unreadable = [], packages = [] }: ExternalServerSchema,
+  { tables, programs, excluded = [], unreadable = [], packages = [] }: ExternalServerSchema,
   destination: MigrationDestination,
 ): MigrationFindings {
   const unmatched = listExclusions(destination.exclude).filter(
@@ -120,6 +120,12 @@ export function describeSchemaScope(
           `The entry ${entry} in exclude.${field} matches nothing in the migrated databases. Check its spelling.`,
       ),
       ...mentions,
+      ...tables
+        .flatMap(({ uncertainColumns = [] }) => uncertainColumns)
+        .map(
+          (column) =>
+            `The definition of the column ${column} contains a question mark, which this source also shows in place of an emoji. If an ENUM or SET member has one, change the column to VARCHAR on the source. If the default value has one, set it again after the cutover.`,
+        ),
     ],
     rejected: [...unreadable, ...packages],
   };

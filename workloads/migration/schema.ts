@@ -12,6 +12,7 @@ import type { MigrationDestination } from "../../api/wire/externalServer";
 import { getErrorMessage } from "../../lib/errorMessage";
 import type { DumpedColumn } from "../backup/dump/literals";
 import { stripServerSpecificClauses } from "../backup/dump/portable";
+import { recoverHiddenCharacters } from "./hiddenCharacters";
 import { translateMariadbTableDefinition } from "./mariadb";
 import { isMigratedDatabase } from "./databaseFilter";
 import { getMysqlErrno, type ExternalServerSession } from "./server";
@@ -25,6 +26,8 @@ export interface ExternalTableDefinition extends QualifiedObjectName {
   readonly definition: Buffer;
   /** The columns that are not generated. */
   readonly columns: readonly DumpedColumn[];
+  /** The quoted names of the columns whose definition may have `?` in place of another character. */
+  readonly uncertainColumns?: readonly string[];
 }
 
 /** A view, a routine, a trigger or an event. */
@@ -99,17 +102,19 @@ export async function readExternalSchema(
     (row) => readField(row, "type") === "BASE TABLE",
   );
   for await (const { object, definition: bytes } of reader.show(baseTables)) {
-    const shown = bytes.toString("latin1");
+    const quoted = quoteQualifiedName(object);
+    const ownColumns = columns.get(quoted) ?? [];
+    const { definition: shown, uncertainColumns } = await recoverHiddenCharacters(
+      server,
+      quoted,
+      ownColumns,
+      bytes.toString("latin1"),
+    );
     const definition = Buffer.from(
       stripServerSpecificClauses(server.isMariadb ? translateMariadbTableDefinition(shown) : shown),
       "latin1",
     );
-    tables.push({
-      db: object.db,
-      name: object.name,
-      definition,
-      columns: columns.get(quoteQualifiedName(object)) ?? [],
-    });
+    tables.push({ db: object.db, name: object.name, definition, columns: ownColumns, uncertainColumns });
   }
   const programs: ExternalObjectDefinition[] = [];
   for (const list of PROGRAMS)

@@ -54,10 +54,10 @@ export async function readTableDefinition(
 }
 
 /** MySQL prints four-byte characters in ENUM and SET members as `?`. */
-const mayHaveLostCharacters = ({ type, fullType }: DumpedColumn): boolean =>
+export const mayHaveLostCharacters = ({ type, fullType }: DumpedColumn): boolean =>
   (type === "enum" || type === "set") && fullType.includes("?");
 
-const MEMBER = /'(?:[^'\\]|''|\\.)*'/gs;
+export const ENUM_MEMBER_PATTERN = /'(?:[^'\\]|''|\\.)*'/gs;
 
 /** Recovers the exact members by inserting each one by its index and reading it back. */
 async function readMembers(
@@ -66,7 +66,7 @@ async function readMembers(
   { at, own }: { readonly at: string; /** The name for a temporary table. */ readonly own: string },
 ): Promise<string[]> {
   const column = escapeId(name, true);
-  const count = fullType.match(MEMBER)?.length ?? 0;
+  const count = fullType.match(ENUM_MEMBER_PATTERN)?.length ?? 0;
   await query(`CREATE TEMPORARY TABLE ${own} AS SELECT ${column} FROM ${at} WHERE FALSE`);
   try {
     const members: string[] = [];

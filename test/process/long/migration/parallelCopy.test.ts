@@ -225,6 +225,27 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
     },
   );
 
+  test("recovers emoji in ENUM and SET members, or names the columns that the source leaves uncertain", async () => {
+    await external.run([
+      "CREATE DATABASE moods CHARACTER SET utf8mb4 COLLATE utf8mb4_bin",
+      "CREATE TABLE moods.t (ä ENUM('why?','x🐬'), b SET('a','🐳'), c CHAR(1) DEFAULT '🐬', d ENUM('?') CHARACTER SET latin1)",
+    ]);
+    const source = await connect("mover");
+    const destination = {
+      series: TESTED_MYSQL_SERIES,
+      lowerCaseTableNames: "0",
+      owner: "app",
+      databases: ["moods"],
+    };
+    const { tables } = await readExternalSchema(source, destination).finally(() => source.close());
+    const hidesMembers = /^(5|8\.0)/.test(series);
+    const uncertain = [...(hidesMembers ? ["ä", "b"] : []), ...(/^(5|mariadb)/.test(series) ? ["c"] : [])];
+    expect(tables[0].uncertainColumns).toEqual(uncertain.map((name) => `\`moods\`.\`t\`.\`${name}\``));
+    expect(/enum\('why\?','x🐬'\).*set\('a','🐳'\)/s.test(tables[0].definition.toString())).toBe(
+      !hidesMembers,
+    );
+  });
+
   test("copies a row that spans several protocol packets", async () => {
     await copy("wide", { rangeBytes: 2 ** 22 });
     await expectSameResult("SELECT id, CRC32(body) crc FROM wide.files ORDER BY id");
