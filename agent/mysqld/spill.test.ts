@@ -19,6 +19,18 @@ test.each([
     "QUERY 7",
   ],
   [
+    "spares small commits while the large transaction gets no CPU time",
+    buildSample(900, { 7: 900, 8: 50 }),
+    buildSample(900.03, { 7: 900.01, 8: 50.02 }),
+    undefined,
+  ],
+  [
+    "kills a slow sort, not a bulk load that writes more to other files",
+    buildSample(900, { 7: 900, 8: 50 }),
+    buildSample(905, { 7: 905, 8: 90 }),
+    "QUERY 7",
+  ],
+  [
     "spares a session that wrote a lot earlier but is not writing now",
     buildSample(900, { 7: 9, 8: 5_000 }),
     buildSample(950, { 7: 59, 8: 5_000 }),

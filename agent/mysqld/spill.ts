@@ -18,8 +18,10 @@ import { readAgentUsernames } from "./gate";
 /** The next check is due before a disk this fast could fill a quarter of the free space, and within 2 s. */
 const MAX_BYTES_PER_MS = 2 ** 20;
 const MAX_CHECK_INTERVAL_MS = 2_000;
-/** The time between the two samples that show which sessions are writing. */
-const SAMPLE_MS = 100;
+/** The pauses between the samples that show which sessions are writing. A slow writer needs several. */
+const SAMPLE_PAUSES_MS = [100, 200, 400, 800, 1_500, 2_000, 2_000, 2_000];
+/** Less growth identifies no session, because ordinary commits write as much to the binary log. */
+const MIN_GROWTH_BYTES = 2 ** 20;
 /**
  * Measuring the temporary files takes milliseconds, so it is done only after free space drops by this much.
  */
@@ -56,11 +58,13 @@ export function selectTemporarySpaceOffender(
   const holder = findLargest(after.held);
   if (holder !== undefined && holder.bytes > after.bytes / 2) return { id: holder.id, end: "CONNECTION" };
   const growth = after.bytes - before.bytes;
-  const writer = findLargest(
-    new Map([...after.written].map(([id, bytes]) => [id, bytes - (before.written.get(id) ?? bytes)])),
-  );
-  const isDominant = writer !== undefined && growth > 0 && writer.bytes > growth / 2;
-  return isDominant ? { id: writer.id, end: "QUERY" } : undefined;
+  if (growth < MIN_GROWTH_BYTES) return undefined;
+  // The counters include writes to other files, so the best match is chosen instead of the busiest session.
+  const [writer] = [...after.written]
+    .map(([id, bytes]) => ({ id, bytes: bytes - (before.written.get(id) ?? bytes) }))
+    .filter(({ bytes }) => bytes > growth / 2)
+    .sort((a, b) => Math.abs(a.bytes - growth) - Math.abs(b.bytes - growth));
+  return writer && { id: writer.id, end: "QUERY" };
 }
 
 const findLargest = (
@@ -101,14 +105,18 @@ export function limitTemporaryFiles(server: MysqldServer): void {
 
 async function killOffender(server: MysqldServer, pid: number): Promise<void> {
   const before = await takeSample(server, pid);
-  await sleep(SAMPLE_MS);
-  const after = await takeSample(server, pid);
-  const found = selectTemporarySpaceOffender(before, after);
-  if (found === undefined) return;
-  await server.session("spill").query(`KILL ${found.end} ${found.id}`, QUERY_TIMEOUT_MS);
-  const message =
-    "killed a statement because temporary files were using more space than is left on the data volume";
-  server.options.log(message, { connection: found.id, bytes: after.bytes });
+  for (const pauseMs of SAMPLE_PAUSES_MS) {
+    await sleep(pauseMs);
+    const after = await takeSample(server, pid);
+    if (after.bytes < before.bytes - STEP_BYTES) return; // The space has been released.
+    const found = selectTemporarySpaceOffender(before, after);
+    if (found === undefined) continue;
+    await server.session("spill").query(`KILL ${found.end} ${found.id}`, QUERY_TIMEOUT_MS);
+    const message =
+      "killed a statement because temporary files were using more space than is left on the data volume";
+    server.options.log(message, { connection: found.id, bytes: after.bytes });
+    return;
+  }
 }
 
 const THREADS =
