@@ -63,9 +63,14 @@ export class TopologyVariantClusters {
   ) {}
 
   static async start(): Promise<TopologyVariantClusters> {
+    const needs = (word: string): boolean => TOPOLOGY_VARIANTS.some((variant) => variant.includes(word));
+    const unknown = SELECTED_WORDS.find((word) => !needs(word));
+    if (unknown !== undefined)
+      throw new Error(
+        `VARIANTS must name parts of these variants: ${Object.keys(SPECS).join("; ")} (ProxySQL needs PROXYSQL=path); got "${unknown}"`,
+      );
     await runTimedStep("loading the proxy images", () => loadHaproxyImage().then(loadMysqlRouterImage));
     if (PROXYSQL_BINARY_PATH !== undefined) await loadProxysqlImage(PROXYSQL_BINARY_PATH);
-    const needs = (word: string): boolean => TOPOLOGY_VARIANTS.some((variant) => variant.includes(word));
     const clusters = await runTimedStep("waiting for the clusters to reach quorum", () =>
       Promise.all([
         PorpoiseTrialCluster.start().then(attachClients),

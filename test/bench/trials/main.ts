@@ -42,7 +42,7 @@ import { PorpoiseTrialCluster } from "./porpoise";
 import { FailoverTrialLog, type FailoverTrialRecord } from "./trialLog";
 import { formatTrialCsv, parseTrialCsv } from "./csv";
 import {
-  renderFailoverCharts,
+  renderFailoverChart,
   findRowsWithTooFewTrials,
   buildFailoverResultRows,
   computeSafetyTotals,
@@ -274,11 +274,11 @@ function publish(raws: readonly FailoverTrialRecord[], seed: number): void {
   if (fewer.length === 0) publishBenchmarkResult("failover");
   else
     printProgressLine(
-      `docs/figures was not updated because it has more trials of ${fewer.join(", ")}; the charts are in out/`,
+      `docs/figures was not updated because it has more trials of ${fewer.join(", ")}; the chart is in out/`,
     );
   const directory = fewer.length === 0 ? PUBLISHED_RESULTS_DIRECTORY : TEST_OUTPUT_DIRECTORY;
   writeFileSync(join(directory, "failover.csv"), formatTrialCsv(raws));
-  for (const [file, svg] of renderFailoverCharts(raws)) writeFileSync(join(directory, file), svg);
+  writeFileSync(join(directory, "failover-phases.svg"), renderFailoverChart(raws));
   const cells = rows.map((one) => [one.row, ...[one.n, one.p50, one.p95, one.p99, one.max].map(String)]);
   for (const line of formatTextTable(["ms", "n", "p50", "p95", "p99", "max"], cells, [1, 2, 3, 4, 5]))
     printProgressLine(line);

@@ -3,11 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PUBLISHED_RESULTS_DIRECTORY } from "../../kit/command/result";
 import { computeMeanPhaseDurations, renderPhaseChart } from "./phaseChart";
-import { computeLogarithmicAxis, countValuesPerBin, renderHistogram } from "./histogram";
 import { parseTrialLog, type FailoverTrialRecord } from "./trialLog";
 import { formatTrialCsv, parseTrialCsv } from "./csv";
 import {
-  renderFailoverCharts,
+  renderFailoverChart,
   PUBLISHED_FAILOVER_ROWS,
   findRowsWithTooFewTrials,
   buildFailoverResultRows,
@@ -52,15 +51,6 @@ const TRIAL_RECORDS = [
 ];
 
 describe("failover charts", () => {
-  test("the histogram matches its golden file", async () => {
-    const panels = [
-      { title: "ours", colour: "#2f6fb3", values: [290, 300, 310, 420] },
-      { title: "theirs <tuned>", colour: "#d9823b", values: [6400, 6500] },
-      { title: "nobody", colour: "#000000", values: [] },
-    ];
-    await expect(renderHistogram("a row", panels)).toMatchFileSnapshot(golden("histogram.svg"));
-  });
-
   test("the phase chart matches its golden file", async () => {
     const stacks = [
       {
@@ -76,14 +66,6 @@ describe("failover charts", () => {
     await expect(renderPhaseChart("phases", stacks)).toMatchFileSnapshot(golden("bars.svg"));
   });
 
-  test("the histogram axis spans whole decades, and every value falls into one bin", () => {
-    expect(computeLogarithmicAxis([290, 6400])).toEqual({ low: 2, high: 4 });
-    expect(computeLogarithmicAxis([])).toEqual({ low: 2, high: 3 });
-    const counts = countValuesPerBin([0, 99, 100, 101, 999, 1000, 5e9], { low: 2, high: 3 });
-    expect(counts.reduce((sum, count) => sum + count, 0)).toBe(7);
-    expect([counts[0], counts.at(-1)]).toEqual([4, 3]);
-  });
-
   test("bar segments are the mean phase durations", () => {
     const pieces = computeMeanPhaseDurations([{ detection: 100, commit: 20 }, { detection: 200 }]);
     expect(pieces.filter(([, ms]) => ms > 0)).toEqual([
@@ -96,13 +78,9 @@ describe("failover charts", () => {
     expect(renderSvgText('a<b & "c"', { x: 1.004 })).toBe('<text x="1">a&lt;b &amp; &quot;c&quot;</text>');
   });
 
-  test("renders a histogram for each measured scenario and one phase chart", () => {
-    expect([...renderFailoverCharts(TRIAL_RECORDS).keys()]).toEqual([
-      "failover-mysqld-sigkill.svg",
-      "failover-mysqld-sigkill-8-writers.svg",
-      "failover-ex-primary-back.svg",
-      "failover-phases.svg",
-    ]);
+  test("the chart shows only the measured scenarios", () => {
+    expect(renderFailoverChart(TRIAL_RECORDS)).toContain("mysqld-sigkill");
+    expect(renderFailoverChart(TRIAL_RECORDS)).not.toContain("node-lost");
   });
 });
 

@@ -1,7 +1,6 @@
-/** Builds the published results and charts from the trial records. */
+/** Builds the published results and the chart from the trial records. */
 import { summariseMeasurements, type BenchmarkResultRow } from "../../kit/command/result";
 import { renderPhaseChart } from "./phaseChart";
-import { renderHistogram } from "./histogram";
 import type { FailoverTrialRecord } from "./trialLog";
 import {
   REJOIN_TIME_ROW,
@@ -11,12 +10,6 @@ import {
   type TrialClusterName,
   type FailoverScenarioName,
 } from "./scenarios";
-
-const TITLES: Readonly<Record<TrialClusterName, { readonly title: string; readonly colour: string }>> = {
-  porpoise: { title: "Porpoise", colour: "#2f6fb3" },
-  tuned: { title: "Group Replication, tuned", colour: "#d9823b" },
-  default: { title: "Group Replication, defaults", colour: "#a0a0a0" },
-};
 
 const selectSuccessfulTrials = (
   trials: readonly FailoverTrialRecord[],
@@ -87,28 +80,11 @@ export function computeSafetyTotals(trials: readonly FailoverTrialRecord[]): Fai
   };
 }
 
-/** Returns SVG charts by file name: a histogram for each measured row, and Porpoise's phase chart. */
-export function renderFailoverCharts(trials: readonly FailoverTrialRecord[]): Map<string, string> {
-  const histograms = PUBLISHED_FAILOVER_ROWS.map((name): [string, string] => {
-    const panels = TRIAL_CLUSTER_NAMES.map((subject) => ({
-      ...TITLES[subject],
-      values: listTrialDurations(trials, name, subject),
-    }));
-    const empty = panels.every(({ values }) => values.length === 0);
-    return [`failover-${name}.svg`, empty ? "" : renderHistogram(formatChartTitle(name), panels)];
-  });
+/** Returns the SVG chart of Porpoise's failover phases. */
+export function renderFailoverChart(trials: readonly FailoverTrialRecord[]): string {
   const stacks = FAILOVER_SCENARIO_NAMES.map((name) => ({
     row: name,
     splits: selectSuccessfulTrials(trials, name, "porpoise").flatMap(({ phasesMs }) => phasesMs ?? []),
   }));
-  const phases = renderPhaseChart("Porpoise: where the time goes (means, ms; last OK to first OK)", stacks);
-  const some = stacks.some(({ splits }) => splits.length > 0);
-  return new Map(
-    [...histograms, ["failover-phases.svg", some ? phases : ""] as const].filter(([, svg]) => svg !== ""),
-  );
+  return renderPhaseChart("Porpoise: where the time goes (means, ms; last OK to first OK)", stacks);
 }
-
-const formatChartTitle = (name: string): string =>
-  name === REJOIN_TIME_ROW.row
-    ? `${name}: from SIGKILL until in quorum again`
-    : `${name}: last OK to first OK`;
