@@ -4,24 +4,24 @@
  * StatefulSet.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { buildClusterMembers } from "../../../../capabilities/core/cluster/members/members";
-import type { ObservedInstance } from "../../../../capabilities/core/cluster/instance";
-import { buildStatefulSet } from "../../../../capabilities/scaling/instances/statefulset";
-import type { ReconcileContext } from "../../../../capabilities/core/run/context";
-import type { ObservedClusterState } from "../../../../capabilities/core/run/observed";
-import { reconcileStorage } from "../../../../capabilities/scaling/storage/reconcile";
-import type { VolumeClaim } from "../../../../capabilities/scaling/storage/volume";
-import type { MySQLClusterSpec } from "../../../../api/kinds/mysqlcluster";
-import { resourceNames } from "../../../../api/kinds/names";
-import type { HttpKubeClient } from "../../../../lib/kube/client";
-import { toObjectRef, type KubeObject, type Pod, type StatefulSet } from "../../../../lib/kube/objects";
+import { buildClusterMembers } from "../../../capabilities/core/cluster/members/members";
+import type { ObservedInstance } from "../../../capabilities/core/cluster/instance";
+import { buildStatefulSet } from "../../../capabilities/scaling/instances/statefulset";
+import type { ReconcileContext } from "../../../capabilities/core/run/context";
+import type { ObservedClusterState } from "../../../capabilities/core/run/observed";
+import { reconcileStorage } from "../../../capabilities/scaling/storage/reconcile";
+import type { VolumeClaim } from "../../../capabilities/scaling/storage/volume";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../../api/kinds/names";
+import type { HttpKubeClient } from "../../../lib/kube/client";
+import { toObjectRef, type KubeObject, type Pod, type StatefulSet } from "../../../lib/kube/objects";
 import {
   buildSampleMemberStatus,
   buildSampleCluster,
   SAMPLE_CONTROLLER_SETTINGS,
-} from "../../../kit/controller/fakes";
-import { createKubeClientFromFile, startApiServer, type TestApiServer } from "../../../kit/apiserver/start";
-import { waitUntil } from "../../../kit/waits";
+} from "../../kit/controller/fakes";
+import { createKubeClientFromFile, startApiServer, type TestApiServer } from "../../kit/apiserver/start";
+import { waitUntil } from "../../kit/waits";
 
 let api: TestApiServer;
 let kube: HttpKubeClient;
