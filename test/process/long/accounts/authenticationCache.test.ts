@@ -15,6 +15,7 @@ import {
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 
@@ -103,7 +104,7 @@ test("a declared user logs in without TLS with both passwords, also after FLUSH 
 test("a new primary accepts logins without TLS immediately", async () => {
   const before = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   const { term } = await before.status();
-  expect((await before.requestAgent("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
+  await requestSwitchover(before);
   const after = await cluster.waitForPrimary({ above: term, limitMs: LIMIT_MS });
   expect(await logInWithoutTls(after, USER.name, SECOND_PASSWORD)).toBe("in");
 });

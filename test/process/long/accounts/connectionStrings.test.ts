@@ -16,6 +16,7 @@ import { buildConnectionSecretValues } from "../../../../capabilities/accounts/u
 import { buildAccountsDocument } from "../../../../capabilities/accounts/users/desiredAccounts";
 import { runHostCommand } from "../../../../scripts/lib/run";
 import { prepareDebianChroot } from "../../../kit/applications/packages";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import { setUpPhp } from "../../../kit/applications/php";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
@@ -87,7 +88,7 @@ afterAll(async () => {
 test("a new primary keeps the account but needs the accounts document to be sent again", async () => {
   const before = await cluster.waitForPrimary();
   const { term } = await before.status();
-  expect((await before.requestAgent("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
+  await requestSwitchover(before);
   const after = await cluster.waitForPrimary({ above: term });
   expect(await fetchReport(after)).toEqual({ isComplete: false, users: [], databases: [] });
   expect(

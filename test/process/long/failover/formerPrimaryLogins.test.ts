@@ -10,6 +10,7 @@ import {
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
 
@@ -42,8 +43,7 @@ async function probeLogin({ host }: LoopbackInstance): Promise<string> {
 test("a former primary rejects logins for five seconds while clients keep arriving, then serves reads", async () => {
   const former = await cluster.waitForPrimary();
   await waitUntil("the application writes", async () => (await probeLogin(former)) === "writes");
-  const { status, body } = await former.requestAgent("POST", "/v1/transfer", { reason: "a test" });
-  expect(status, body).toBe(200);
+  await requestSwitchover(former);
   const seen: { readonly at: number; readonly what: string }[] = [];
   const from = performance.now();
   while (seen.at(-1)?.what !== "reads only" && performance.now() - from < 60_000) {
@@ -63,7 +63,7 @@ test("a former primary resumes serving reads automatically when no clients arriv
   const former = await cluster.waitForPrimary();
   const isOffline = async () =>
     Number((await former.sql("SELECT @@offline_mode offline"))[0]?.["offline"]) === 1;
-  expect((await former.requestAgent("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
+  await requestSwitchover(former);
   await waitUntil("offline_mode to be enabled", isOffline);
   const from = performance.now();
   await waitUntil("offline_mode to be disabled", async () => !(await isOffline()));

@@ -11,6 +11,7 @@ import { buildProxyPoolIntent } from "../../../../api/plan/proxyPool";
 import { PROXY_PORTS, type ProxyAccount } from "../../../../api/wire/proxy";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import {
   TEST_MYSQL_ACCOUNTS,
   type LoopbackCluster,
@@ -133,8 +134,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
         }));
         const pinned = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
         await writers.waitForFirstCommits();
-        const answer = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
-        expect(answer.status).toBe(200);
+        await requestSwitchover(primary);
         await waitForNextPrimary(cluster, term);
         await writers.waitForCommits(20);
         const found = await writers.stop();

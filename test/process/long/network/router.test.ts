@@ -11,6 +11,7 @@ import { PROXY_PORTS } from "../../../../api/wire/proxy";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { runWriteLoad } from "../../../bench/cost/load";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import {
   TEST_MYSQL_ACCOUNTS,
   type LoopbackCluster,
@@ -202,8 +203,7 @@ test(
   "Router misroutes no write during a switchover",
   () =>
     expectNoMisrouting("switchover", async () => {
-      const answer = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
-      expect(answer.status).toBe(200);
+      await requestSwitchover(primary);
     }),
   ROUNDS * PROXY_TEST_TIMEOUT_MS,
 );
