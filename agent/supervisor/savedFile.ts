@@ -6,14 +6,25 @@ import { rename, rm, writeFile } from "node:fs/promises";
 
 export class BackgroundJsonWriter {
   private saving: Promise<void> = Promise.resolve();
+  private waiting: { content: object | undefined } | undefined;
 
   constructor(private readonly path: string) {}
 
-  /** `undefined` deletes the file. */
+  /**
+   * `undefined` deletes the file. Only the newest content waits for its turn, because a mysqld that has lost
+   * its volume logs errors faster than they can be saved.
+   */
   save(content: object | undefined): void {
-    const text = content && JSON.stringify(content);
+    if (this.waiting) {
+      this.waiting.content = content;
+      return;
+    }
+    const next = (this.waiting = { content });
     this.saving = this.saving
-      .then(() => (text === undefined ? rm(this.path, { force: true }) : this.replace(text)))
+      .then(() => {
+        this.waiting = undefined;
+        return next.content ? this.replace(JSON.stringify(next.content)) : rm(this.path, { force: true });
+      })
       .catch(() => undefined);
   }
 
