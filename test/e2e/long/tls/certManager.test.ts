@@ -159,7 +159,9 @@ afterAll(async () => {
 
 clusterTest("a missing issuer is reported, and clients receive its CA once it exists", async () => {
   await patchClusterSpec(SHOP_CLUSTER, { tls: { issuer: { name: "company", kind: "ClusterIssuer" } } });
-  await waitForTlsMessage('ClusterIssuer company: Referenced "ClusterIssuer" not found');
+  await waitForTlsMessage(
+    'ClusterIssuer company to issue the certificate: Referenced "ClusterIssuer" not found',
+  );
   await runUnderWriteLoad(LIGHT_LOAD, async () => {
     await createCompanyIssuer();
     await waitFor(
