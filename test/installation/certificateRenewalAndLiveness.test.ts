@@ -281,9 +281,14 @@ async function generateWatchEvents(): Promise<void> {
     spec: {},
   };
   await kube.apply(cluster);
-  const labels = { [LABEL.cluster]: "shop", [LABEL.managedBy]: "porpoise" };
+  // The label names no existing cluster, so that no reconcile deletes these objects as obsolete.
+  const labels = { [LABEL.cluster]: "absent", [LABEL.managedBy]: "porpoise" };
   const metadata = { name: "commotion", namespace: "default", labels };
   const containers = [{ name: "x", image: "x" }];
+  const workload = {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { containers } },
+  };
   await kube.apply({
     apiVersion: "v1",
     kind: "ServiceAccount",
@@ -315,15 +320,14 @@ async function generateWatchEvents(): Promise<void> {
       metadata,
       roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "commotion" },
     },
+    { apiVersion: "apps/v1", kind: "StatefulSet", metadata, spec: { ...workload, serviceName: "x" } },
+    { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: workload },
+    { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata, spec: { podSelector: {} } },
     {
-      apiVersion: "apps/v1",
-      kind: "StatefulSet",
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
       metadata,
-      spec: {
-        serviceName: "x",
-        selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec: { containers } },
-      },
+      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
     },
   ];
   const about = (kind: string, spec: object = {}) => ({
@@ -336,6 +340,7 @@ async function generateWatchEvents(): Promise<void> {
     about("MySQLOperation", { type: "switchover" }),
     ...["MySQLUser", "MySQLDatabase", "MySQLBackup"].map((kind) => about(kind)),
     about("MySQLBackupSchedule", { schedule: "30 2 * * *", template: {} }),
+    about("MySQLReadPool", { pool: "reports" }),
     about("MySQLRestore", { backup: "nightly", confirm: "shop" }),
     { apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore", metadata, spec: { gcs: { bucket: "mysql" } } },
   ];
