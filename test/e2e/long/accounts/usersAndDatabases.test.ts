@@ -132,7 +132,7 @@ clusterTest("a manual GRANT is reverted, even after a failover", async () => {
       "events",
       "--field-selector=reason=Reverted",
       "-o",
-      "yaml",
+      "jsonpath={.items[*].message}",
     ]);
     return /DROP on `orders`\.\* revoked/.test(events) ? { value: undefined } : "none yet";
   });
