@@ -109,13 +109,15 @@ describe("automatic maintenance", () => {
       await writeCatalog(without);
       await waitForConfigMessage(CLUB, /is waiting for cluster \S+\/bank to be updated first/);
       await waitFor(
-        "bank to leave the Ready phase",
+        "the broken image to fail the preflight check of bank",
         { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
         async () => {
-          const phase = (await readCluster(BANK))?.status?.phase;
-          return phase === "Ready" ? "it is Ready" : { value: undefined };
+          const conditions = (await readCluster(BANK))?.status?.conditions ?? [];
+          const { reason, message = "no status" } = conditions.find(({ type }) => type === "Stalled") ?? {};
+          return reason === "PreflightFailed" ? { value: undefined } : message;
         },
       );
+      expect((await readPodImages(BANK))[0]).toBe(second);
       expect((await readPodImages(CLUB))[0]).toBe(second);
       await writeCatalog(third);
       await waitForImage(BANK, third);
