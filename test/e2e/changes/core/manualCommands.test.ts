@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { loadAll } from "js-yaml";
+import { API_VERSION } from "../../../../api/kinds/names";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { kubectl } from "../../../../sandbox/kube";
 import { applyExampleCluster, ensureNamespace } from "../../../kit/cluster/create";
@@ -87,6 +88,15 @@ function buildCommands(block: DocCodeBlock, about: string): string | undefined {
     return `kubectl apply -f - <<'END'\n${block.text}END`;
   // Partial manifests only get a dry run, because many need more memory than the sandbox has.
   const [{ spec } = {}] = manifests;
+  if (spec !== undefined && "type" in spec) {
+    const operation = {
+      apiVersion: API_VERSION,
+      kind: "MySQLOperation",
+      metadata: { name: "example" },
+      spec,
+    };
+    return `kubectl create --dry-run=server -f - <<< '${JSON.stringify(operation)}'`;
+  }
   const patch = JSON.stringify({ spec });
   const target = spec !== undefined && "passwords" in spec ? CLUSTER : about;
   return spec && `kubectl patch ${target} --type=merge --dry-run=server -p '${patch}'`;
