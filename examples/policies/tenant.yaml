@@ -11,6 +11,7 @@ rules:
   - apiGroups: [porpoise.dev]
     resources:
       - mysqlclusters
+      - mysqlreadpools
       - mysqloperations
       - mysqlusers
       - mysqldatabases
@@ -20,7 +21,7 @@ rules:
       - mysqlrestores
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [porpoise.dev]
-    resources: [mysqlclusters/scale]
+    resources: [mysqlclusters/scale, mysqlreadpools/scale]
     verbs: [get, update, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -43,6 +44,7 @@ spec:
   hard:
     count/secrets: "300"
     count/mysqlclusters.porpoise.dev: "10"
+    count/mysqlreadpools.porpoise.dev: "20"
     count/mysqloperations.porpoise.dev: "50"
     count/mysqlusers.porpoise.dev: "200"
     count/mysqldatabases.porpoise.dev: "200"
@@ -65,10 +67,10 @@ spec:
   ingress:
     # Traffic between members: elections, replication, cloning and health checks.
     - from: [{ podSelector: { matchExpressions: [{ key: porpoise.dev/cluster, operator: Exists }] } }]
-      ports: [{ port: 3306 }, { port: 9443 }, { port: 8080 }]
+      ports: [{ port: 3306 }, { port: 33062 }, { port: 9443 }, { port: 8080 }]
     # The controller.
     - from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: pepr-system } } }]
-      ports: [{ port: 9443 }]
+      ports: [{ port: 9443 }, { port: 8080 }]
     # The namespace in which Prometheus runs.
     - from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
       ports: [{ port: 8080 }]
@@ -76,7 +78,7 @@ spec:
     - from: [{ podSelector: {} }]
       ports: [{ port: 3306 }]
 ---
-# The same restriction for the proxies (spec.proxy), which also give access to MySQL.
+# The same restriction for the proxies (spec.proxy) and the binlog gateway, which also give access to MySQL.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -84,11 +86,12 @@ metadata:
   namespace: retail
 spec:
   podSelector:
-    matchLabels: { app.kubernetes.io/component: proxy }
-    matchExpressions: [{ key: porpoise.dev/cluster, operator: Exists }]
+    matchExpressions:
+      - { key: app.kubernetes.io/component, operator: In, values: [proxy, binlog] }
+      - { key: porpoise.dev/cluster, operator: Exists }
   policyTypes: [Ingress]
   ingress:
     - from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
       ports: [{ port: 8405 }]
     - from: [{ podSelector: {} }]
-      ports: [{ port: 3306 }, { port: 3307 }, { port: 3309 }]
+      ports: [{ port: 3306 }, { port: 3307 }, { port: 3308 }, { port: 3309 }]
