@@ -73,9 +73,10 @@ clusterTest(
     await waitForResult("AssertionFailed");
 
     await queryPrimary(SHOP, "INSERT INTO orders VALUES (1, NOW())");
-    // The status reports the recovery window in whole seconds.
-    const committedMs = Date.now() - 1_000;
+    const committedMs = Date.now();
     await waitForCleanup();
+    // The status reports the recovery window in whole seconds, so it needs a commit in a later second.
+    await queryPrimary(SHOP, "INSERT INTO orders VALUES (2 + SLEEP(1), NOW())");
     await waitForArchiveToReach(SHOP, committedMs);
     await run(repeat.text);
     const { lastSuccess } = (await waitForResult("Succeeded")) ?? {};
