@@ -1,6 +1,7 @@
 /** Kills the primary's mysqld on Kubernetes during each workload of test/faults/loads.ts. */
 import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect } from "vitest";
+import { computeConnectionLimits } from "../../../../agent/mysqld/ownConnections";
 import { resourceNames } from "../../../../api/kinds/names";
 import { POD_PATHS } from "../../../../api/wire/paths";
 import { readApplicationCredentials, connectWithCredentials } from "../../../kit/clients/access";
@@ -76,12 +77,13 @@ async function listServersPrimaryFirst(): Promise<readonly [LoadTargetServer, ..
 async function setMaxConnections(connections: number | null): Promise<void> {
   await patchClusterSpec(SHOP_CLUSTER, { config: { max_connections: connections } });
   if (connections === null) return;
+  const limit = Number(computeConnectionLimits({ max_connections: String(connections) })["max_connections"]);
   await waitFor(`${connections} connections`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
     const queries = (await listServersPrimaryFirst()).map((server) =>
       server.sql("SELECT @@max_connections n"),
     );
     const found = (await Promise.all(queries)).map(([row]) => Number(row?.["n"]));
-    return found.every((n) => n === connections) ? { value: undefined } : `there are ${found.join(", ")}`;
+    return found.every((n) => n === limit) ? { value: undefined } : `there are ${found.join(", ")}`;
   });
 }
 
