@@ -324,7 +324,8 @@ spec:
                         Size of each volume. Volumes are expanded online if their StorageClass allows it. They cannot
                         shrink.
                       x-kubernetes-validations:
-                        - rule: &volumeSizeRule "type(self) == int ? self > 0 : isQuantity(self) && self.matches('^[1-9]') && !self.endsWith('m')"
+                        # The comparisons test for a first digit of 1 to 9. A pattern exceeds Kubernetes 1.30's cost limit.
+                        - rule: &volumeSizeRule "type(self) == int ? self > 0 : isQuantity(self) && self >= '1' && self < ':' && !self.endsWith('m')"
                           messageExpression: >-
                             'spec.storage.size: must be a size; got %s. Use a value such as 200Gi.'.format([self])
                     storageClass:
