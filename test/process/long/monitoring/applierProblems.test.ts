@@ -1,7 +1,7 @@
 /** Tests recovery from applier errors and the reported causes of replication lag. */
 import path from "node:path";
 import { createConnection } from "mysql2/promise";
-import { afterAll, beforeAll, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
@@ -103,10 +103,22 @@ test("reports a table without a primary key as the cause of replication lag", as
   await writer.query("SET SESSION cte_max_recursion_depth=100000");
   const rows = "WITH RECURSIVE n (v) AS (SELECT 1 UNION ALL SELECT v + 1 FROM n WHERE v < 60000)";
   await writer.query(`INSERT INTO app.keyless ${rows} SELECT v, 'x' FROM n`);
-  await writer.query("DELETE FROM app.keyless WHERE v % 2 = 0");
-  await waitUntil("the lag cause to be reported", async () =>
-    /is scanning table app.keyless to apply row changes, .* no primary key/.test(await readLagCause()),
-  );
+  const isReported = async () =>
+    /is scanning table app.keyless to apply row changes, .* no primary key/.test(await readLagCause());
+  // A short lag has no reported cause, so the backlog doubles until it takes long enough on this machine.
+  for (let statements = 1, reported = false; !reported; statements *= 2) {
+    expect(statements, "the statements needed to cause a reported lag").toBeLessThan(100);
+    for (let count = 0; count < statements; count++)
+      await writer.query("UPDATE app.keyless SET v = -v WHERE v % 4 = 0");
+    const [{ gtids }] = await primary.sql("SELECT @@gtid_executed gtids");
+    await waitUntil("a lag cause or the end of the backlog", async () => {
+      reported = await isReported();
+      const applied = await Promise.all(
+        cluster.instances.map((each) => each.sql(`SELECT GTID_SUBSET('${gtids}', @@gtid_executed) done`)),
+      );
+      return reported || applied.every(([{ done }]) => done === 1);
+    });
+  }
   await writer.query("DROP TABLE app.keyless");
   // Apply the setting that configure.md recommends.
   await cluster.putIntent({ onlineConfig: { sql_generate_invisible_primary_key: "ON" } });
