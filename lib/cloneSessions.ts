@@ -4,6 +4,7 @@
  * Jobs and members use the same account, so a Job identifies itself with a marker: an extra connection that
  * holds a user-level lock named after its own ID. Killing the marker tells the Job to try again later.
  */
+import { getErrorMessage } from "./errorMessage";
 
 type Row = Readonly<Record<string, unknown>>;
 export type DonorQuery = (sql: string) => Promise<readonly Row[]>;
@@ -12,6 +13,10 @@ const MARKER_PREFIX = "porpoise.jobClone.";
 const ER_NO_SUCH_THREAD = 1094;
 
 export const MARK_JOB_CLONE_SQL = `DO GET_LOCK(CONCAT('${MARKER_PREFIX}', CONNECTION_ID()), 0)`;
+
+/** The donor's error 3634 has no code on the recipient: MySQL only quotes it in the text of error 3862. */
+export const isDonorBusyError = (error: unknown): boolean =>
+  getErrorMessage(error).includes("Too many concurrent clone operations");
 
 /** `processlist` is the result of SHOW PROCESSLIST. */
 export const selectCloneSessionIds = (processlist: readonly Row[]): number[] =>

@@ -5,6 +5,7 @@
 import { isIP } from "node:net";
 import { escape } from "mysql2";
 import { computeBackoffMs } from "../../../lib/backoff";
+import { isDonorBusyError } from "../../../lib/cloneSessions";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import type { GtidText } from "../../../api/mysql/gtid";
 import { compareSeries } from "../../../api/mysql/versions";
@@ -33,8 +34,6 @@ import { stopReplicationThreads } from "./stopReplica";
 
 /** "Restart server failed": the data is complete (mysql.md, Clone). */
 const RESTART_FAILED = 3707;
-/** The donor's error 3634, which MySQL quotes in the recipient's error 3862. */
-const DONOR_BUSY = /Too many concurrent clone operations/;
 const POLL_MS = 500;
 /**
  * The recipient cannot see the donor's preparation, which takes longer the more tables there are. The timeout
@@ -55,7 +54,7 @@ export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, acti
           type: "cloneAborted",
           term,
           reason: getErrorMessage(error),
-          ...(DONOR_BUSY.test(getErrorMessage(error)) && { busy: true }),
+          ...(isDonorBusyError(error) && { busy: true }),
         };
       throw error;
     }

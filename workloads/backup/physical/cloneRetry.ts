@@ -1,11 +1,11 @@
 /** Makes a Job's clone give way to repairs and failovers, and start again afterwards (docs/adr/0067). */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Connection, RowDataPacket } from "mysql2/promise";
-import { MARK_JOB_CLONE_SQL, selectCloneSessionIds } from "../../../lib/cloneSessions";
+import { isDonorBusyError, MARK_JOB_CLONE_SQL, selectCloneSessionIds } from "../../../lib/cloneSessions";
 import { watchLiveness, type CloneDonor } from "./donor";
 import type { JobProgressTracker } from "./progress";
 
-const MAX_ATTEMPTS = 5;
+const MAX_INTERRUPTIONS = 5;
 const POLL_MS = 2_000;
 /** Longer than a member waits before it retries a busy donor. */
 const PAUSE_MS = 12_000;
@@ -22,35 +22,47 @@ export async function retryInterruptedClone(
   clone: (interrupted: Promise<never>) => Promise<void>,
 ): Promise<void> {
   const { donor, progress, signal } = input;
-  for (let attempt = 1; !(await tryClone(input, clone)); attempt += 1) {
-    if (attempt === MAX_ATTEMPTS)
+  let interruptions = 0;
+  for (;;) {
+    const outcome = await tryClone(input, clone);
+    if (outcome === "cloned") return;
+    if (outcome === "interrupted") interruptions += 1;
+    if (interruptions === MAX_INTERRUPTIONS)
       throw new Error(
-        `the clone was interrupted ${attempt} times by repairs or failovers. Try again when the cluster is healthy`,
+        `the clone was interrupted ${interruptions} times by repairs or failovers. Try again when the cluster is healthy`,
       );
     progress.phase("copying");
-    progress.part?.("(interrupted by a repair or a failover)");
+    progress.part?.(
+      outcome === "busy"
+        ? "(waiting for another clone of this instance)"
+        : "(interrupted by a repair or a failover)",
+    );
     await Promise.race([donor.gone, sleep(PAUSE_MS, undefined, { signal })]);
   }
 }
 
-/** Returns false if the marker connection was lost. */
+/**
+ * The clone was interrupted if the marker connection is lost. A donor that seemed free can still be busy: another
+ * clone may begin while the Job starts its mysqld, and the process list hides those of other accounts.
+ */
 async function tryClone(
   input: CloneRetryInput,
   clone: (interrupted: Promise<never>) => Promise<void>,
-): Promise<boolean> {
+): Promise<"cloned" | "busy" | "interrupted"> {
   const marker = await input.donor.connect();
   const { gone, close } = watchLiveness(marker);
   try {
     await Promise.race([gone, markWhenDonorIsFree(marker, input)]);
     await clone(gone);
-    return true;
+    return "cloned";
   } catch (error) {
+    if (isDonorBusyError(error)) return "busy";
     const isMarked = await Promise.race([gone, marker.query("DO 0")]).then(
       () => true,
       () => false,
     );
     if (isMarked) throw error;
-    return false;
+    return "interrupted";
   } finally {
     close();
   }

@@ -1,4 +1,5 @@
 /** A donor serves one clone at a time, so a backup gives way to the repair of a voter. */
+import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { selectCloneSessionIds } from "../../../../lib/cloneSessions";
@@ -50,4 +51,23 @@ test("a voter's clone interrupts a backup, which waits and then succeeds", async
   await waitUntil("the repair", async () => (await lost.status()).ready, 120_000);
   expect(await job.ended).toMatchObject({ code: 0 });
   expect(JSON.stringify(job.lines())).toContain("waiting for another clone");
+}, 600_000);
+
+test("two Jobs that start to clone one instance at the same time both succeed", async () => {
+  const cluster = await LoopbackCluster.start({ net: 167, template: true, ...RELAXED_FAILOVER_TIMING });
+  onTestFinished(() => cluster.close());
+  const donor = await cluster.waitForPrimary({ limitMs: 300_000 });
+  await cluster.putIntent({ initialised: true });
+  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const jobs = ["11111111", "22222222"].map((uid) => {
+    const scratch = mkdtempSync(join(cluster.directory, "scratch-"));
+    const request = prepareBackupJobConfig(cluster, donor, { store, uid, scratch, bytesPerSecond: 2 ** 22 });
+    const job = startBackupJobProcess(join(cluster.directory, uid), "backup", request);
+    onTestFinished(() => void job.child.kill("SIGTERM"));
+    return job;
+  });
+  for (const job of jobs) expect(await job.ended).toMatchObject({ code: 0 });
+  expect(JSON.stringify(jobs.map((job) => job.lines()))).toContain(
+    "(waiting for another clone of this instance)",
+  );
 }, 600_000);
