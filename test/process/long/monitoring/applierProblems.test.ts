@@ -14,6 +14,8 @@ beforeAll(async () => {
   await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
+  for (const each of cluster.instances)
+    await waitUntil(`the table on ${each.name}`, () => each.sql("SELECT 1 FROM app.ids").then(() => true));
 });
 afterAll(() => cluster.close());
 
