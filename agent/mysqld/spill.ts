@@ -55,7 +55,7 @@ export function selectTemporarySpaceOffender(
   before: TemporarySpaceSample,
   after: TemporarySpaceSample,
 ): SessionKillTarget | undefined {
-  const holder = findLargest(after.held);
+  const [holder] = [...after.held].map(([id, bytes]) => ({ id, bytes })).sort((a, b) => b.bytes - a.bytes);
   if (holder !== undefined && holder.bytes > after.bytes / 2) return { id: holder.id, end: "CONNECTION" };
   const growth = after.bytes - before.bytes;
   if (growth < MIN_GROWTH_BYTES) return undefined;
@@ -66,11 +66,6 @@ export function selectTemporarySpaceOffender(
     .sort((a, b) => Math.abs(a.bytes - growth) - Math.abs(b.bytes - growth));
   return writer && { id: writer.id, end: "QUERY" };
 }
-
-const findLargest = (
-  clients: BytesByConnection,
-): { readonly id: number; readonly bytes: number } | undefined =>
-  [...clients].map(([id, bytes]) => ({ id, bytes })).sort((a, b) => b.bytes - a.bytes)[0];
 
 /** Enforces the limit for as long as the agent runs. Errors are logged. */
 export function limitTemporaryFiles(server: MysqldServer): void {

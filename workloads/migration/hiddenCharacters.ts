@@ -20,7 +20,7 @@ export async function recoverHiddenCharacters(
   columns: readonly DumpedColumn[],
   definition: string,
 ): Promise<{ readonly definition: string; readonly uncertainColumns: readonly string[] }> {
-  const hidesDefaults = server.isMariadb || server.version.startsWith("5.");
+  const hidesDefaults = server.isMysql57OrMariadb;
   const uncertainColumns: string[] = [];
   const lines = definition.split("\n");
   for (const [at, line] of lines.entries()) {

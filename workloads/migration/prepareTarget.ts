@@ -7,7 +7,7 @@ import type { MigrationReport } from "../../api/wire/migrationReport";
 import { getErrorMessage } from "../../lib/errorMessage";
 import type { JobMysqld } from "../backup/physical/mysqld";
 import { readAccountMigrationPlan, type AccountMigrationPlan } from "./accounts";
-import { checkMigrationSource, extractReleaseSeries } from "./preflight";
+import { checkMigrationSource } from "./preflight";
 import {
   buildMigrationReport,
   describeSchemaScope,
@@ -47,7 +47,7 @@ export async function prepareMigrationTarget(
     const { objects, fixes } = fixSchema(schema, {
       owner: destination.owner,
       users: accounts.names,
-      isOld: source.isMariadb || extractReleaseSeries(source.version) === "5.7",
+      isOld: source.isMysql57OrMariadb,
       systemTimeZone,
     });
     const setup = new TargetSetup(own, accounts);

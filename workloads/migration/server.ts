@@ -114,6 +114,10 @@ export class ExternalServerSession {
     return (await this.rows(sql))[0] ?? {};
   }
 
+  get isMysql57OrMariadb(): boolean {
+    return this.isMariadb || this.version.startsWith("5.7.");
+  }
+
   get isMariadb(): boolean {
     return isMariadbVersion(this.version);
   }

@@ -81,6 +81,13 @@ const SERIES = process.env["FROM"]?.split(",") ?? [
   ...new Set(["5.7", "8.0", "mariadb", TESTED_MYSQL_SERIES]),
 ];
 
+const buildDestination = (database: string) => ({
+  series: TESTED_MYSQL_SERIES,
+  lowerCaseTableNames: "0",
+  owner: "app",
+  databases: [database],
+});
+
 describe.each(SERIES)("a parallel copy from %s", (series) => {
   let external: ExternalTestServer;
 
@@ -105,13 +112,7 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
   ) {
     const source = await connect(user);
     try {
-      const destination = {
-        series: TESTED_MYSQL_SERIES,
-        lowerCaseTableNames: "0",
-        owner: "app",
-        databases: [db],
-      };
-      const { tables } = await readExternalSchema(source, destination);
+      const { tables } = await readExternalSchema(source, buildDestination(db));
       const definitions = tables.map(({ definition }) => definition.toString());
       const recreate = [`DROP DATABASE IF EXISTS ${db}`, `CREATE DATABASE ${db}`, `USE ${db}`];
       await target.run([`SET foreign_key_checks=0, ${LENIENT}`, ...recreate, ...definitions, ...onTarget]);
@@ -231,13 +232,9 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
       "CREATE TABLE moods.t (ä ENUM('why?','x🐬'), b SET('a','🐳'), c CHAR(1) DEFAULT '🐬', d ENUM('?') CHARACTER SET latin1)",
     ]);
     const source = await connect("mover");
-    const destination = {
-      series: TESTED_MYSQL_SERIES,
-      lowerCaseTableNames: "0",
-      owner: "app",
-      databases: ["moods"],
-    };
-    const { tables } = await readExternalSchema(source, destination).finally(() => source.close());
+    const { tables } = await readExternalSchema(source, buildDestination("moods")).finally(() =>
+      source.close(),
+    );
     const hidesMembers = /^(5|8\.0)/.test(series);
     const uncertain = [...(hidesMembers ? ["ä", "b"] : []), ...(/^(5|mariadb)/.test(series) ? ["c"] : [])];
     expect(tables[0].uncertainColumns).toEqual(uncertain.map((name) => `\`moods\`.\`t\`.\`${name}\``));
