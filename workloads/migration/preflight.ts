@@ -173,7 +173,7 @@ async function checkHashFunctions(
       ];
 }
 
-export const extractReleaseSeries = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0] ?? version;
+const extractReleaseSeries = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0] ?? version;
 
 export function evaluateMigrationSource(
   facts: MigrationSourceFacts,
