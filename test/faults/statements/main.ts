@@ -13,6 +13,7 @@ import { FaultTestCluster } from "../cluster";
 import { waitUntil } from "../command";
 import { installMysqlPackage } from "../../kit/process/mysqlPackage";
 import { sleep } from "../../kit/waits";
+import { saveIncidentDiagnostics } from "../diagnostics";
 import { statementHadNoEffect } from "../endpoint";
 import { getIsolatedRunDirectory, runInNamespaces } from "../isolate";
 import type { FaultTestMember } from "../member";
@@ -79,10 +80,17 @@ async function runScenarios(
   });
   const results: Result[] = [];
   for (const name of names) {
+    const to = join(REPOSITORY, "out/statements", name);
+    const saveDiagnostics = (wrong: readonly string[]) =>
+      saveIncidentDiagnostics(cluster, { plan: { name }, wrong, to });
     const result = await runScenario(cluster, name, {
       megabytes,
       holdMs: readPositiveNumberFromEnv("HOLD_S", 15) * 1_000,
+    }).catch(async (error: unknown) => {
+      await saveDiagnostics([String(error)]);
+      throw error;
     });
+    if (result.wrong.length > 0) await saveDiagnostics(result.wrong);
     results.push(result);
     console.log(
       `${result.wrong.length === 0 ? "  ok" : "FAIL"} ${name}: ${[...result.wrong, result.said].join("; ")}`,
