@@ -152,7 +152,7 @@ async function isDataIntact(server: MysqldServer, error: unknown): Promise<boole
   const session = server.session("control");
   if (!(error instanceof NoDonorError)) {
     if (!(error instanceof Error) || getMysqlErrorNumber(error.cause) === undefined) return false;
-    const stages = DONOR_BUSY.test(getErrorMessage(error))
+    const stages = isDonorBusyError(error)
       ? []
       : await session.query(STARTED_STAGES_QUERY, POLL_MS).catch(() => undefined);
     if (stages?.length !== 0) return false;
