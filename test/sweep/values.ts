@@ -96,6 +96,7 @@ const EXPLICIT_VALUES: Readonly<Record<string, readonly string[]>> = {
 const DEPENDENT_OPTIONS: Readonly<Record<string, string>> = {
   collation_server: "character_set_server",
   innodb_buffer_pool_size: "innodb_page_size",
+  innodb_thread_concurrency: "innodb_page_size",
 };
 
 /** Built-in plugins and Performance Schema consumers. */

@@ -109,6 +109,11 @@ test.each<[string, MySQLClusterSpec, string]>([
     "spec.config.innodb_thread_concurrency: needs an innodb_redo_log_capacity of 148M; got 1000. Increase the redo log capacity, or set this option to 0.",
   ],
   [
+    "more threads than the redo log supports with large pages",
+    { config: { innodb_thread_concurrency: 40, innodb_redo_log_capacity: "16M", innodb_page_size: 65_536 } },
+    "spec.config.innodb_thread_concurrency: needs an innodb_redo_log_capacity of 30M; got 40. Increase the redo log capacity, or set this option to 0.",
+  ],
+  [
     "a buffer pool that is too small for the page size",
     { config: { innodb_buffer_pool_size: "16M", innodb_page_size: "64K" } },
     "spec.config.innodb_buffer_pool_size: is too small for a page size of 65536 bytes; got 16M. Set 17039360 or more.",

@@ -31,8 +31,8 @@ const DEFAULT_PAGE_BYTES = 16_384;
 const THREADS = "innodb_thread_concurrency";
 const REDO = "innodb_redo_log_capacity";
 /**
- * To start, InnoDB needs this much redo log for each concurrent thread and for ten threads of its own
- * (measured on 9.7.4).
+ * To start, InnoDB needs this much redo log for each concurrent thread and for ten threads of its own.
+ * Pages larger than the default need proportionally more (measured on 9.7.4).
  */
 const REDO_BYTES_PER_THREAD = 150 * 1024;
 
@@ -86,7 +86,7 @@ function checkOptionFits(option: string, value: number, capacity: Capacity): Vio
     const remedy = `Set ${formatMysqlSize(parseQuantity(volume) / 4)} or less.`;
     return [{ what: `leaves no space for data on the ${volume} volume`, remedy }];
   }
-  const needed = REDO_BYTES_PER_THREAD * (value + 10);
+  const needed = REDO_BYTES_PER_THREAD * Math.max(1, pageBytes / DEFAULT_PAGE_BYTES) * (value + 10);
   if (option === THREADS && needed > redoBytes)
     return [
       {
