@@ -7,8 +7,8 @@ import { startConsole } from "../../cli/console/server/app";
 import { AdmissionWarningCollector } from "../../cli/console/server/warnings";
 import { FakeConsoleKubeApi } from "./fakeApi";
 
-/** Generous, so that a busy machine does not fail the tests. */
-const BROWSER_TIMEOUT_MS = 180_000;
+/** Shorter than the test timeout, so that a failure names the element that is missing. */
+const BROWSER_TIMEOUT_MS = 45_000;
 
 export interface BrowserDisplayOptions {
   readonly width: number;

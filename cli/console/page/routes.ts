@@ -1,5 +1,5 @@
 /** Routing based on the URL fragment. */
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 
 export interface ConsoleRoute {
   /** The first path segment: "new", "cluster", or "" for the cluster list. */
@@ -28,7 +28,8 @@ export const buildClusterPageLink = (
 
 export function useRoute(): ConsoleRoute {
   const [hash, setHash] = useState(location.hash);
-  useEffect(() => {
+  // An ordinary effect runs after the first paint, and would miss a navigation before it.
+  useLayoutEffect(() => {
     const changed = (): void => {
       setHash(location.hash);
       scrollTo(0, 0);
