@@ -3,11 +3,12 @@
  * start, accept a write and stop. Emulation is ten times slower than native, so the run says nothing about
  * performance.
  */
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, renameSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeNodejsBinary } from "../../scripts/images/node";
-import { getBuildCacheDir } from "../../scripts/lib/directories";
 import { unpackImageRoot } from "../../sandbox/images";
 import { UserFacingError } from "../../scripts/lib/run";
 import { reportScriptFailure } from "../../scripts/lib/fail";
@@ -51,14 +52,14 @@ function registerEmulator(): () => void {
 
 async function main(): Promise<void> {
   const image = await unpackImageRoot("mysql-arm64");
-  const node = join(getBuildCacheDir(), "node-arm64", "node");
-  if (!existsSync(node)) {
-    await writeNodejsBinary("arm64", `${node}.new`);
-    renameSync(`${node}.new`, node);
-  }
+  // The image's user must be able to reach Node.js, which rules out a cache in root's home directory.
+  const directory = mkdtempSync(join(tmpdir(), "porpoise-arm64-"));
+  chmodSync(directory, 0o755);
+  const node = join(directory, "node");
   const undo = registerEmulator();
   let cluster: LoopbackCluster | undefined;
   try {
+    await writeNodejsBinary("arm64", node);
     cluster = await LoopbackCluster.start({
       net: 59,
       members: 1,
@@ -75,12 +76,13 @@ async function main(): Promise<void> {
     await primary.sql("INSERT INTO app.orders VALUES (1)");
     const [machine] = await primary.sql("SELECT @@version_compile_machine machine, id FROM app.orders");
     await primary.terminate(600_000);
-    console.log(
-      `${JSON.stringify(machine)}; the supervisor exited with code ${primary.supervisor?.exitCode}`,
-    );
+    assert.deepEqual({ ...machine }, { machine: "aarch64", id: 1 });
+    assert.equal(primary.supervisor?.exitCode, 0);
+    console.log("The arm64 instance started, stored a row and stopped cleanly.");
   } finally {
     await cluster?.close();
     undo();
+    rmSync(directory, { recursive: true });
   }
 }
 
