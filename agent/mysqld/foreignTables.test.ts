@@ -12,6 +12,7 @@ test.each([
   ["the agent's accounts are missing", async () => [], true],
   ["the user table is missing", failWith(1146), true],
   ["the agent is locked out", failWith(1045), true],
+  ["MySQL 8.4 reports the missing account as a missing plugin", failWith(1524), true],
 ])("decides whether a replica must restart when %s", async (_name, query, expected) => {
   expect(await check(query)).toBe(expected);
 });

@@ -4,8 +4,9 @@
  * (serve.ts). Creating or dropping an account before that would reload the tables and lock everyone out.
  */
 import { escape } from "mysql2";
+import { UNKNOWN_ACCOUNT_ERRORS } from "../../api/mysql/loginErrors";
 import type { MysqldServer } from "./server";
-import { ER_ACCESS_DENIED, getMysqlErrorNumber, type MysqlSession } from "./session";
+import { getMysqlErrorNumber, type MysqlSession } from "./session";
 import { listAgentAccounts } from "./sql";
 
 const NO_SUCH_TABLE = 1146;
@@ -31,6 +32,6 @@ export async function hasForeignGrantTables(server: MysqldServer, session: Mysql
  */
 export const needsAccountRepair = (server: MysqldServer, session: MysqlSession): Promise<boolean> =>
   hasForeignGrantTables(server, session).catch((error: unknown) => {
-    if (getMysqlErrorNumber(error) === ER_ACCESS_DENIED) return true;
+    if (UNKNOWN_ACCOUNT_ERRORS.includes(getMysqlErrorNumber(error))) return true;
     throw error;
   });

@@ -3,6 +3,7 @@
  */
 import { unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { UNKNOWN_ACCOUNT_ERRORS } from "../../api/mysql/loginErrors";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { sleep } from "../sleep";
 import { OUT_OF_MEMORY_EXIT, summariseStartFailure } from "../../api/wire/startFailure";
@@ -11,7 +12,7 @@ import { buildPolicyExemptionSql } from "./accountPolicies";
 import { readLastGoodConfig } from "./lastGoodOptions";
 import { buildRedoChecksumArgs } from "./redoChecksums";
 import type { MysqldServer } from "./server";
-import { ER_ACCESS_DENIED, getMysqlErrorNumber } from "./session";
+import { getMysqlErrorNumber } from "./session";
 import { buildReplicationPortGrantSql, hasDedicatedReplicationPort } from "./replicationPort";
 import {
   buildAddPasswordSql,
@@ -24,8 +25,8 @@ const POLL_MS = 15;
 /** The time for the supervisor to read the last lines of mysqld's error log. */
 const LOG_READ_DELAY_MS = 100;
 
-/** Login errors: wrong or expired password, locked account, or too many sessions. */
-const LOGIN_ERRORS: readonly (number | undefined)[] = [ER_ACCESS_DENIED, 1862, 1820, 3118, 3955, 1203, 1226];
+/** Login errors: wrong or expired password, missing or locked account, or too many sessions. */
+const LOGIN_ERRORS = [...UNKNOWN_ACCOUNT_ERRORS, 1862, 1820, 3118, 3955, 1203, 1226];
 const isLoginRejected = (error: unknown): boolean => LOGIN_ERRORS.includes(getMysqlErrorNumber(error));
 
 /**

@@ -10,6 +10,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { createPool, type Connection, type Pool } from "mysql2/promise";
+import { UNKNOWN_ACCOUNT_ERRORS } from "../../../api/mysql/loginErrors";
 import type { BackupJobConfig } from "../../../api/wire/backups";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { summariseStartFailure } from "../../../api/wire/startFailure";
@@ -97,7 +98,6 @@ export const NON_DURABLE_MYSQLD_OPTIONS: JobMysqldOptions = {
 };
 
 const POLL_MS = 50;
-const ACCESS_DENIED = 1045;
 /** A shutdown may take any time while it flushes the buffer pool, but only this long without any I/O. */
 const SHUTDOWN_IDLE_MS = 300_000;
 const MAX_ERROR_LINES = 20;
@@ -195,7 +195,7 @@ export class JobMysqld {
         await server.sessions.query("DO 0");
         return server;
       } catch (error) {
-        if (error instanceof Error && "errno" in error && error.errno === ACCESS_DENIED) {
+        if (error instanceof Error && "errno" in error && UNKNOWN_ACCOUNT_ERRORS.includes(error.errno)) {
           await server.kill();
           throw error;
         }
