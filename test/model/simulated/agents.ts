@@ -150,7 +150,9 @@ export class SimulatedAgents extends FakeAgents {
       (agent) =>
         wanted.includes(agent.name) && runsMysqld(agent) && !state.voters.includes(agent.disk.memberId),
     );
-    const leaving = joining?.name ?? state.voters.map(parseMemberName).find((name) => !wanted.includes(name));
+    const unwanted = state.voters.map(parseMemberName).filter((name) => !wanted.includes(name));
+    // Like the real leader, this removes unresponsive voters first, so that the others keep their majority.
+    const leaving = joining?.name ?? unwanted.find((name) => !this.findAgent(name)) ?? unwanted[0];
     if (leaving === undefined) return;
     if (leaving === state.leader) {
       const successor = this.listCandidates().find((name) => wanted.includes(name));
