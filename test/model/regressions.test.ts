@@ -73,6 +73,19 @@ test.each<[string, Fields, Command[]]>([
       change("resources.limits.memory", "2Gi"),
     ],
   ],
+  [
+    "a witness that waits for the node of the instance it replaces is not reported as stalled",
+    THREE,
+    [
+      change("pod.antiAffinity", "required"),
+      change("witness.pod.containerSecurityContext", { readOnlyRootFilesystem: false }),
+    ],
+  ],
+  [
+    "a witness that finds no node is reported as stalled in the end",
+    THREE,
+    [change("pod.antiAffinity", "required"), mistake("witness.pod.nodeSelector", { disk: "absent" })],
+  ],
 ])("%s", async (_, spec, commands) => {
   const { administrator, violation } = await runSequence(QUICK_FORM, spec, commands);
   expect(violation && administrator.describe(violation)).toBeUndefined();

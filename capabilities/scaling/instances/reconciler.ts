@@ -90,10 +90,21 @@ const STALLED_REASON_BY_POD_PROBLEM: Readonly<Record<string, ConditionReason>> =
   CreateContainerConfigError: "ContainerFailing",
 };
 
+/** With required anti-affinity, a witness that replaces an instance may have to wait for that instance's node. */
+const WITNESS_SCHEDULING_GRACE_MS = 120_000;
+
 /** Reports the first pod problem that needs manual intervention. */
-function buildPodProblemConditions({ observed }: ClusterStatusContext): readonly ConditionFinding[] {
-  for (const { name, pod } of observed.instances ?? []) {
+function buildPodProblemConditions({
+  cluster,
+  observed,
+  now,
+}: ClusterStatusContext): readonly ConditionFinding[] {
+  const needsOwnNode = cluster.spec.pod?.antiAffinity === "required";
+  for (const { name, kind, pod } of observed.instances ?? []) {
     const reason = STALLED_REASON_BY_POD_PROBLEM[pod?.trouble?.reason ?? ""];
+    const isNewWitness =
+      kind === "witness" && now.getTime() - Date.parse(pod?.createdAt ?? "") < WITNESS_SCHEDULING_GRACE_MS;
+    if (reason === "Unschedulable" && isNewWitness && needsOwnNode) continue;
     if (reason) return [stalledCondition(reason, `${name}: ${pod?.trouble?.message}`)];
   }
   return [];
