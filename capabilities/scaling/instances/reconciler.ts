@@ -2,6 +2,7 @@
 import type { ConditionReason } from "../../../api/kinds/conditions";
 import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
+import type { ObservedInstance } from "../../core/cluster/instance";
 import type { Reconciler } from "../../core/run/reconciler";
 import {
   joinInstanceNames,
@@ -93,6 +94,11 @@ const STALLED_REASON_BY_POD_PROBLEM: Readonly<Record<string, ConditionReason>> =
 /** With required anti-affinity, a witness that replaces an instance may have to wait for that instance's node. */
 const WITNESS_SCHEDULING_GRACE_MS = 120_000;
 
+const isNewUnscheduledWitness = ({ kind, pod }: ObservedInstance, now: Date): boolean =>
+  kind === "witness" &&
+  pod?.trouble?.reason === "Unschedulable" &&
+  now.getTime() - Date.parse(pod.createdAt ?? "") < WITNESS_SCHEDULING_GRACE_MS;
+
 /** Reports the first pod problem that needs manual intervention. */
 function buildPodProblemConditions({
   cluster,
@@ -100,11 +106,10 @@ function buildPodProblemConditions({
   now,
 }: ClusterStatusContext): readonly ConditionFinding[] {
   const needsOwnNode = cluster.spec.pod?.antiAffinity === "required";
-  for (const { name, kind, pod } of observed.instances ?? []) {
+  for (const instance of observed.instances ?? []) {
+    if (needsOwnNode && isNewUnscheduledWitness(instance, now)) continue;
+    const { name, pod } = instance;
     const reason = STALLED_REASON_BY_POD_PROBLEM[pod?.trouble?.reason ?? ""];
-    const isNewWitness =
-      kind === "witness" && now.getTime() - Date.parse(pod?.createdAt ?? "") < WITNESS_SCHEDULING_GRACE_MS;
-    if (reason === "Unschedulable" && isNewWitness && needsOwnNode) continue;
     if (reason) return [stalledCondition(reason, `${name}: ${pod?.trouble?.message}`)];
   }
   return [];
