@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
+import { TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
 import { reportCommandFailure, formatTextTable } from "../../kit/command/terminal";
 import { bundleEntryPoint } from "../../../scripts/images/bundle";
 import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
@@ -80,7 +81,7 @@ async function runScenarios(
   });
   const results: Result[] = [];
   for (const name of names) {
-    const to = join(REPOSITORY, "out/statements", name);
+    const to = join(TEST_OUTPUT_DIRECTORY, "statements", name);
     const saveDiagnostics = (wrong: readonly string[]) =>
       saveIncidentDiagnostics(cluster, { plan: { name }, wrong, to });
     const result = await runScenario(cluster, name, {
