@@ -17,6 +17,9 @@ import {
 
 export const ARCHIVE_ANNOTATION = "porpoise.dev/archive";
 
+/** How often the archiver checks for new backups. Its state may not reflect a backup that is more recent. */
+export const BACKUP_POLL_INTERVAL_MS = 60_000;
+
 /** The problem becomes part of a condition's message. */
 const MAX_PROBLEM_LENGTH = 1_000;
 

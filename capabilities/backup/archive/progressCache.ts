@@ -2,10 +2,14 @@
  * Caches each cluster's archive progress and the backups that the archive depends on. Metrics read this cache
  * because the status is written rarely, while the lag grows continuously.
  */
+import { BACKUP_POLL_INTERVAL_MS, type ArchiveState } from "../../../api/wire/archiveState";
 import type { ClusterStatus } from "../../core/run/status/facts";
 import type { ObservedArchiver } from "../../core/run/observedBackups";
 import { computeArchiveLagLimitMs, getArchivedUntilMs } from "./lag";
 import { getStateIfRecoveryWindowKnown } from "./state";
+
+/** Allows for a slow store, and for the clocks of the archiver and the controller to differ. */
+const BACKUP_DISCOVERY_MS = 2 * BACKUP_POLL_INTERVAL_MS;
 
 interface ArchiveProgress {
   readonly lagLimitMs: number;
@@ -16,8 +20,8 @@ interface ArchiveProgress {
    * started. Absent while the cluster is stopped.
    */
   readonly reachedMs?: number;
-  /** Store paths of the backups that the archive depends on. Absent until the archiver reports them. */
-  readonly needs?: readonly string[];
+  /** The archiver's latest state that lists the backups on which the archive depends. */
+  readonly report?: ArchiveState;
 }
 
 export interface ArchiveMetrics {
@@ -37,7 +41,7 @@ export class ArchiveProgressCache {
   update(cluster: string, archive: ObservedArchiver | undefined, before: ClusterStatus["backup"]): void {
     if (!archive) return void this.entries.delete(cluster);
     const previous: Partial<ArchiveProgress> = this.entries.get(cluster) ?? {};
-    const needs = archive.state?.needs ?? previous.needs;
+    const report = archive.state?.needs ? archive.state : previous.report;
     const { from, to } = getStateIfRecoveryWindowKnown(archive.state) ?? {
       from: before?.restorableFrom,
       to: before?.restorableTo,
@@ -49,16 +53,20 @@ export class ArchiveProgressCache {
       ...(from !== undefined && { fromMs: Date.parse(from) }),
       ...(to !== undefined && { toMs: Date.parse(to) }),
       ...(!archive.rests && { reachedMs }),
-      ...(needs && { needs }),
+      ...(report && { report }),
     });
   }
 
   /**
    * Returns whether the recovery window depends on the backup at `path`, or undefined if the archiver has not
-   * reported yet.
+   * reported yet, or is waiting for a base backup and may not have discovered this one.
    */
-  needsBackup(cluster: string, path: string): boolean | undefined {
-    return this.entries.get(cluster)?.needs?.includes(path);
+  needsBackup(cluster: string, path: string, endedMs: number): boolean | undefined {
+    const report = this.entries.get(cluster)?.report;
+    if (!report?.needs) return undefined;
+    const isWaitingForBase = report.needs.length === 0 || report.gap !== undefined;
+    if (isWaitingForBase && endedMs > Date.parse(report.at) - BACKUP_DISCOVERY_MS) return undefined;
+    return report.needs.includes(path);
   }
 
   collectMetrics(now: Date): readonly ArchiveMetrics[] {

@@ -29,3 +29,31 @@ test("keeps backups for seven days after each deletion of their cluster, and whi
   expect(checkOnDay(8, { ...restoring, status: { term: 1 } })).toBe(false);
   expect(checkOnDay(9)).toBe(true);
 });
+
+const gap = { gtids: "", until: "2026-12-01T09:00:00Z", number: 4 };
+
+test.each([
+  ["keeps a first backup that the archiver has not discovered", { needs: [] }, "10:00:59", true],
+  ["keeps an undiscovered backup that may close a gap", { needs: ["older"], gap }, "10:00:59", true],
+  ["releases a backup that the archiver has had time to discover", { needs: [] }, "10:02:00", false],
+  ["releases a new backup if an older one covers the window", { needs: ["older"] }, "10:00:01", false],
+])("%s", (_title, state, reportTime, expected) => {
+  const at = `2026-12-01T${reportTime}Z`;
+  const cache = new ArchiveProgressCache();
+  cache.update(
+    "retail/shop",
+    { intervalMs: 5_000, sinceMs: 0, state: { ...state, at, bytes: 0 } },
+    undefined,
+  );
+  const cluster = buildSampleCluster({
+    backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
+  });
+  const isNeeded = createRequiredBackupCheck(
+    cache,
+    () => cluster,
+    () => new Date(at),
+  );
+  expect(isNeeded({ ...backup, status: { ...backup.status, endTime: "2026-12-01T10:00:00Z" } })).toBe(
+    expected,
+  );
+});

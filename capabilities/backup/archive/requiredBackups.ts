@@ -40,6 +40,7 @@ export function createRequiredBackupCheck(
       if (cluster.spec.bootstrap?.restore && !hasEverHadPrimary(cluster)) return true;
       if (resolveArchiveSettings(cluster.spec) === undefined) return false;
     }
-    return book.needsBackup(key, backup.status.path ?? "") ?? true;
+    const { path = "", endTime = "" } = backup.status;
+    return book.needsBackup(key, path, Date.parse(endTime)) ?? true;
   };
 }

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatGtidSet } from "../../../api/mysql/gtid";
 import type { ArchiverConfig } from "../../../api/wire/archive";
-import type { ArchiveState } from "../../../api/wire/archiveState";
+import { BACKUP_POLL_INTERVAL_MS, type ArchiveState } from "../../../api/wire/archiveState";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { computeRecoveryWindow, type BaseBackup, type RecoveryWindow } from "../../../api/plan/retention";
 import { computeBackoffMs } from "../../../lib/backoff";
@@ -31,8 +31,6 @@ import {
 import { pruneArchive } from "./prune";
 
 const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 };
-/** How often to check for new backups, which may close a gap. */
-const BACKUP_POLL_INTERVAL_MS = 60_000;
 const PRUNE_INTERVAL_MS = 3_600_000;
 
 export interface ArchiverDependencies {
