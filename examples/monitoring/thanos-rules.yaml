@@ -293,7 +293,7 @@ groups:
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoiselocksholdup
       - alert: PorpoiseManyFailovers
-        expr: sum by (namespace, cluster, mysql_cluster) (increase(porpoise_elections_total{result="won"}[1h])) > 4
+        expr: sum by (namespace, cluster, mysql_cluster) (increase(porpoise_elections_total{result="won"}[1h])) > 4 unless count by (namespace, cluster, mysql_cluster) (porpoise_agent_up) == 1
         for: 0m
         labels:
           severity: warning

@@ -342,7 +342,8 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseManyFailovers",
     severity: "warning",
-    expr: `sum ${BY_CLUSTER} (increase(porpoise_elections_total{$of,result="won"}[1h])) > 4`,
+    // A single instance wins an election after every restart, although its cluster cannot fail over.
+    expr: `sum ${BY_CLUSTER} (increase(porpoise_elections_total{$of,result="won"}[1h])) > 4 unless count ${BY_CLUSTER} (porpoise_agent_up{$of}) == 1`,
     for: "0m",
     summary: `The primary of MySQL cluster ${CLUSTER} changed {{ $value | humanize }} times in the last hour.`,
     remedy:

@@ -100,6 +100,14 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
     series: { [ofMember("mysqld_last_exit_timestamp_seconds", 1)]: "0x9 300x3 420x3 540x3 660x#" },
     fires: ["MemberRestarting"],
   },
+  "the only instance keeps crashing and is elected again each time": {
+    series: {
+      ...omit(/shop-1/),
+      [ofMember("mysqld_last_exit_timestamp_seconds", 0)]: "0x9 300+30x#",
+      [`porpoise_elections_total${formatLabels(0, ',result="won"')}`]: "1x9 2+1x#",
+    },
+    fires: ["MemberRestarting"],
+  },
   "a read replica does not respond": {
     series: { [`mysql_up${formatLabels(2, ',role="learner"')}`]: FALLS, [ofMember("ready", 2)]: FALLS },
     fires: ["MemberDown"],
