@@ -31,6 +31,8 @@ export interface Drill {
   /** Replaces top-level fields of `BASE_SPEC`. By default, the cluster gets a node pool (nodePool.ts). */
   readonly spec?: (context: DrillContext) => object;
   readonly stages: readonly DrillStage[];
+  /** Alerts about real side effects that the incident has only in some runs. They are not false alarms. */
+  readonly possibleAlerts?: readonly string[];
   /** Applies the runbook's remedy. */
   readonly recover?: DrillAction;
   /** The drill leaves the cluster as it found it, so that the next drill can use it. */

@@ -130,7 +130,9 @@ async function recoverAndVerify(drill: Drill, context: DrillContext, observer: A
   for (const ref of context.survivors) await context.waitUntilMonitored(ref);
   // An alert that counts past events clears only when they have left its range.
   if (drill.recover || context.alerts.length > 0) await observer.waitForExactly([], CRASH_RANGE.ms);
-  const expected = drill.stages.flatMap((stage) => listExpectedAlerts(stage, context.instances));
+  const expected = drill.stages
+    .flatMap((stage) => listExpectedAlerts(stage, context.instances))
+    .concat(drill.possibleAlerts ?? []);
   const notifications = observer
     .listNotifications()
     .filter(

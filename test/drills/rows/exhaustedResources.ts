@@ -68,6 +68,8 @@ export const EXHAUSTED_RESOURCE_DRILLS: readonly Drill[] = [
       { act: (drill) => fillVolumes(drill, "/data/filler", 60 * MIB), alerts: ["PorpoiseVolumeNearlyFull"] },
       { act: fillVolumesUnderLoad, alerts: ["PorpoiseNobodyWrites"] },
     ],
+    // mysqld usually waits for space. If it aborts instead, every start fails until the volume has grown.
+    possibleAlerts: ["PorpoiseMemberRestarting"],
     async recover(drill) {
       expect(drill.getAlert("PorpoiseNobodyWrites").annotations["summary"]).toContain("StorageHealthy: Full");
       await drill.runRunbook("PorpoiseNobodyWrites", "Remedy", "storage");
