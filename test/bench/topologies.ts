@@ -134,6 +134,7 @@ async function runAndRecordTrial(
     found.wrong.falseFailovers += raw.falseFailovers;
   } catch (cause) {
     printProgressLine(`${key}: failed: ${getFirstErrorLine(cause)}`);
+    process.exitCode = 1;
     await door.subject.repair();
   }
 }

@@ -10,13 +10,15 @@ import { waitForHealthyCluster, readCluster, type ClusterRef } from "../kit/clus
 import { runTimedStep } from "../kit/command/terminal";
 import { loadHaproxyImage, loadMysqlRouterImage, loadProxysqlImage } from "../kit/proxy/image";
 import { PROXYSQL_BINARY_PATH } from "../kit/proxy/proxysql";
-import { waitFor } from "../kit/waits";
+import { sleep, waitFor } from "../kit/waits";
 import { FailoverTrialClients } from "./trials/clients";
 import { PorpoiseTrialCluster } from "./trials/porpoise";
 
 const GROUP_CLUSTER: ClusterRef = { namespace: "bench-porpoise-group", name: "shop" };
 const WITNESS_CLUSTER: ClusterRef = { namespace: "bench-porpoise-witness", name: "shop" };
 const WAIT_OPTIONS = { deadlineMs: 240_000, everyMs: 500 };
+/** kube-proxy applies endpoint changes at most once per second. */
+const ENDPOINT_PROPAGATION_MS = 2_000;
 
 const SPECS = {
   raft: { topology: "raft" },
@@ -95,7 +97,7 @@ export class TopologyVariantClusters {
     await waitForHealthyCluster(ref, WAIT_OPTIONS);
     await waitForFaultToleranceReason(ref, spec.topology === "async" ? "LossyAsync" : "AsExpected");
     if (!("proxy" in spec)) return cluster;
-    await waitForProxyRollout(ref);
+    await replaceProxyPods(ref);
     // HAProxy serves all other ports of a Router pod.
     const port = spec.proxy.type === "router" ? PROXY_PORTS.split : PROXY_PORTS.write;
     const service = resourceNames.proxy(ref.name);
@@ -119,13 +121,28 @@ const waitForFaultToleranceReason = (ref: ClusterRef, expectedReason: string): P
     return reason === expectedReason ? { value: undefined } : String(reason);
   });
 
-/** Waits until the previous proxy pods have exited, because they would disconnect clients during a trial. */
-async function waitForProxyRollout({ namespace, name }: ClusterRef): Promise<void> {
-  const proxies = `deployment/${resourceNames.proxy(name)}`;
-  await kubectl(["-n", namespace, "rollout", "status", proxies, "--timeout=200s"], { timeoutMs: 210_000 });
-  await waitFor("exactly two proxy pods", WAIT_OPTIONS, async () => {
-    const pods = await kubectl(["-n", namespace, "get", "pods", "-o", "name"]);
-    const found = pods.split("\n").filter((pod) => pod.startsWith(`pod/${resourceNames.proxy(name)}-`));
-    return found.length === 2 ? { value: undefined } : found.join(", ");
+/**
+ * Replaces all proxy pods at once, because a graceful rollout takes two minutes. Waits until the previous
+ * pods have exited, because they would disconnect clients during a trial.
+ */
+async function replaceProxyPods({ namespace, name }: ClusterRef): Promise<void> {
+  const run = (...args: string[]): Promise<string> => kubectl(["-n", namespace, ...args]);
+  const listPods = async (): Promise<string[]> =>
+    (await run("get", "pods", "-o", "name"))
+      .split("\n")
+      .filter((pod) => pod.startsWith(`pod/${resourceNames.proxy(name)}-`));
+  const previous = await listPods();
+  if (previous.length > 0) {
+    await run("delete", "replicasets", "--all");
+    await run("delete", ...previous, "--grace-period=1", "--ignore-not-found", "--wait=false");
+  }
+  const pods = await waitFor("exactly two new proxy pods", WAIT_OPTIONS, async () => {
+    const found = await listPods();
+    const isReplaced = found.length === 2 && !found.some((pod) => previous.includes(pod));
+    return isReplaced ? { value: found } : found.join(", ");
   });
+  await kubectl(["-n", namespace, "wait", ...pods, "--for=condition=Ready", "--timeout=200s"], {
+    timeoutMs: 210_000,
+  });
+  await sleep(ENDPOINT_PROPAGATION_MS);
 }
