@@ -34,7 +34,7 @@ type Spec = DefaultedMySQLClusterSpec;
 export const SWITCHOVER_DOWNTIME_MS = { usual: 100, seldomOver: 300 } as const;
 
 /** The rounded p50 of the "group, switchover" row in docs/figures/topologies-failover.json. */
-const GROUP_SWITCHOVER_DOWNTIME_MS = 500;
+const GROUP_SWITCHOVER_DOWNTIME_MS = 300;
 
 export const getUsualSwitchoverMs = ({ topology }: Partial<Pick<Spec, "topology">>): number =>
   topology === "group" ? GROUP_SWITCHOVER_DOWNTIME_MS : SWITCHOVER_DOWNTIME_MS.usual;

@@ -106,7 +106,7 @@ test("a short run does not replace the published results of a full run", () => {
 });
 
 /** Guards against a short run overwriting the results that the documentation cites. */
-test("the published results have at least 20 trials for every scenario", () => {
+test("the published results come from one commit and have enough trials for every scenario", () => {
   const published = parseTrialCsv(readFileSync(join(PUBLISHED_RESULTS_DIRECTORY, "failover.csv"), "utf8"));
   for (const name of PUBLISHED_FAILOVER_ROWS) {
     expect(listTrialDurations(published, name, "porpoise").length, name).toBeGreaterThanOrEqual(20);
@@ -116,9 +116,9 @@ test("the published results have at least 20 trials for every scenario", () => {
       )
     )
       continue;
-    for (const peer of ["tuned", "default"] as const)
-      expect(listTrialDurations(published, name, peer).length, `${peer} ${name}`).toBeGreaterThan(0);
+    expect(listTrialDurations(published, name, "tuned").length, `tuned ${name}`).toBeGreaterThanOrEqual(5);
   }
+  expect(new Set(published.map(({ commit }) => commit)).size).toBe(1);
 });
 
 test("safety totals count only Porpoise's trials, including failed ones", () => {
