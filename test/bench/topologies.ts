@@ -3,7 +3,7 @@
  * selects the benchmark; without one, both run.
  *
  * `failover` (the second half of `make bench-failover`) measures write downtime and lost acknowledged rows
- * for the scenarios in FORM_ROWS, FORM_N=5 times each.
+ * for the scenarios in FORM_ROWS, in FORM_N=5 rounds of FORM_REPEAT=1 incidents each.
  * `cost` (the second half of `make bench-cost`) measures the throughput of 8 writers (ROUNDS=5 of MS=4000).
  * VARIANTS=witness,HAProxy compares only those variants with `raft`. ProxySQL needs PROXYSQL=path.
  *
@@ -55,6 +55,7 @@ async function main(): Promise<void> {
     readPositiveNumberFromEnv("ROUNDS", 5),
     readPositiveNumberFromEnv("MS", 4_000),
   ];
+  const incidents = Array.from({ length: readPositiveNumberFromEnv("FORM_REPEAT", 1) }, () => rows).flat();
   const draw = createSeededRandom(readPositiveNumberFromEnv("SEED", Date.now() % 100_000));
   await ensureInstalledInSandbox(runTimedStep);
   const clusters = await TopologyVariantClusters.start();
@@ -68,7 +69,7 @@ async function main(): Promise<void> {
     for (const [at, [round, variant]] of scheduleRounds(benchmark === "cost" ? 0 : n).entries()) {
       printProgressLine(`round ${round + 1}: ${variant}`);
       const door = await clusters.applyVariant(variant);
-      for (const name of rows) await runAndRecordTrial(variant, name, { door, draw, found });
+      for (const name of incidents) await runAndRecordTrial(variant, name, { door, draw, found });
       // Publishes after each complete round, so that an interrupted run keeps its results.
       if ((at + 1) % TOPOLOGY_VARIANTS.length === 0) publishDowntime(found, rows);
     }
@@ -128,6 +129,7 @@ async function runAndRecordTrial(
   try {
     const { raw } = await runFailoverTrial({ row: name, ...door, draw, commit: describeCurrentCommit() });
     printProgressLine(`${key}: ${raw.outageMs} ms, ${raw.lost} of ${raw.acknowledged} rows lost`);
+    printProgressLine(`  phases in ms: ${JSON.stringify(raw.phasesMs ?? {})}`);
     if (raw.outageMs !== undefined) appendValue(found.gaps, key, raw.outageMs);
     appendValue(found.lost, key, raw.lost);
     found.wrong.divergent += raw.divergent;

@@ -11,14 +11,14 @@ import { runTimedStep } from "../kit/command/terminal";
 import { loadHaproxyImage, loadMysqlRouterImage, loadProxysqlImage } from "../kit/proxy/image";
 import { PROXYSQL_BINARY_PATH } from "../kit/proxy/proxysql";
 import { sleep, waitFor } from "../kit/waits";
+import { waitForReadyProxyPods } from "./proxyRollout";
 import { FailoverTrialClients } from "./trials/clients";
 import { PorpoiseTrialCluster } from "./trials/porpoise";
+import { ENDPOINT_SETTLE_MS } from "./trials/trial";
 
 const GROUP_CLUSTER: ClusterRef = { namespace: "bench-porpoise-group", name: "shop" };
 const WITNESS_CLUSTER: ClusterRef = { namespace: "bench-porpoise-witness", name: "shop" };
 const WAIT_OPTIONS = { deadlineMs: 240_000, everyMs: 500 };
-/** kube-proxy applies endpoint changes at most once per second. */
-const ENDPOINT_PROPAGATION_MS = 2_000;
 
 const SPECS = {
   raft: { topology: "raft" },
@@ -125,24 +125,15 @@ const waitForFaultToleranceReason = (ref: ClusterRef, expectedReason: string): P
  * Replaces all proxy pods at once, because a graceful rollout takes two minutes. Waits until the previous
  * pods have exited, because they would disconnect clients during a trial.
  */
-async function replaceProxyPods({ namespace, name }: ClusterRef): Promise<void> {
-  const run = (...args: string[]): Promise<string> => kubectl(["-n", namespace, ...args]);
-  const listPods = async (): Promise<string[]> =>
-    (await run("get", "pods", "-o", "name"))
-      .split("\n")
-      .filter((pod) => pod.startsWith(`pod/${resourceNames.proxy(name)}-`));
-  const previous = await listPods();
+async function replaceProxyPods(ref: ClusterRef): Promise<void> {
+  const run = (...args: string[]): Promise<string> => kubectl(["-n", ref.namespace, ...args]);
+  const previous = (await run("get", "pods", "-o", "name"))
+    .split("\n")
+    .filter((pod) => pod.startsWith(`pod/${resourceNames.proxy(ref.name)}-`));
   if (previous.length > 0) {
     await run("delete", "replicasets", "--all");
     await run("delete", ...previous, "--grace-period=1", "--ignore-not-found", "--wait=false");
   }
-  const pods = await waitFor("exactly two new proxy pods", WAIT_OPTIONS, async () => {
-    const found = await listPods();
-    const isReplaced = found.length === 2 && !found.some((pod) => previous.includes(pod));
-    return isReplaced ? { value: found } : found.join(", ");
-  });
-  await kubectl(["-n", namespace, "wait", ...pods, "--for=condition=Ready", "--timeout=200s"], {
-    timeoutMs: 210_000,
-  });
-  await sleep(ENDPOINT_PROPAGATION_MS);
+  await waitForReadyProxyPods(ref, 2, WAIT_OPTIONS.deadlineMs);
+  await sleep(ENDPOINT_SETTLE_MS);
 }

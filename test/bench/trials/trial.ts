@@ -33,7 +33,7 @@ const WARM_UP_MS = { least: 150, spread: 600 };
  * kube-proxy applies endpoint changes at most once per second. A fault injected sooner after the previous
  * recovery would appear up to two seconds slower.
  */
-const ENDPOINT_SETTLE_MS = 2_100;
+export const ENDPOINT_SETTLE_MS = 2_100;
 /**
  * Polling pauses during a switchover, which is CPU-bound, because it would use a fifth of the CPU. Other
  * faults are reverted as soon as a new primary is observed.
