@@ -82,24 +82,33 @@ async function startComponents(): Promise<void> {
   claimSandboxOwnership(await runLoggedStep("API server", startSandboxApiServer));
   startKubernetesControllers();
   await runLoggedStep("containerd", () => stores);
-  for (const node of SANDBOX_NODES) startKubelet(node);
+  const nodes = startKubeletsInTurn();
+  nodes.catch(() => undefined); // The promise is awaited below, but DNS may fail first.
   await runLoggedStep("DNS and volumes", async () => {
     await startCoreDns();
     await startVolumeProvisioner();
   });
-  await runLoggedStep(`${SANDBOX_NODES.length} nodes Ready`, () =>
-    pollUntilTrue("all nodes to become Ready", 120_000, areAllNodesReady),
-  );
+  await runLoggedStep(`${SANDBOX_NODES.length} nodes Ready`, () => nodes);
   await pollUntilTrue("the default ServiceAccount to be created", 30_000, async () => {
     await kubectl(["get", "serviceaccount", "default"]);
     return true;
   });
 }
 
-async function areAllNodesReady(): Promise<boolean> {
-  const path = '{range .items[*]}{.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}';
-  const states = (await kubectl(["get", "nodes", "-o", `jsonpath=${path}`])).trim().split("\n");
-  return states.length === SANDBOX_NODES.length && states.every((state) => state === "True");
+/**
+ * Every kubelet removes and then binds the same device plugin socket, whose path is not configurable. If two
+ * do so at the same time, one exits with "address already in use".
+ */
+async function startKubeletsInTurn(): Promise<void> {
+  for (const node of SANDBOX_NODES) {
+    startKubelet(node);
+    await pollUntilTrue(`${node.name} to become Ready`, 120_000, () => isNodeReady(node.name));
+  }
+}
+
+async function isNodeReady(name: string): Promise<boolean> {
+  const path = '{.status.conditions[?(@.type=="Ready")].status}';
+  return (await kubectl(["get", "node", name, "-o", `jsonpath=${path}`])).trim() === "True";
 }
 
 export const REQUIRED_SANDBOX_DAEMONS = [
