@@ -1,6 +1,7 @@
+import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { copyFile, readFile, writeFile } from "node:fs/promises";
+import { copyFile, readFile, rename, writeFile } from "node:fs/promises";
 import { build, type BuildOptions, type Plugin } from "esbuild";
 import { omitEncodingTablesPlugin } from "./standalone";
 
@@ -63,6 +64,13 @@ const OPTIONS_BY_ENTRY_POINT: Readonly<Record<string, BundleOptions>> = {
   "workloads/proxy/main.ts": { minify: true, plugins: [omitEncodingTablesPlugin] },
 };
 
+/** Another test may start a bundle while it is being rebuilt, and must not read a truncated file. */
+async function replaceAtomically(path: string, write: (file: string) => Promise<unknown>): Promise<void> {
+  const temporary = `${path}.${randomUUID()}`;
+  await write(temporary);
+  await rename(temporary, path);
+}
+
 /** Writes every bundle and returns the entry points that do not exist. @throws if a bundle fails to build. */
 export async function bundlePodPrograms(): Promise<string[]> {
   const missing: string[] = [];
@@ -71,9 +79,13 @@ export async function bundlePodPrograms(): Promise<string[]> {
       missing.push(source);
       continue;
     }
-    await bundleEntryPoint(ROOT, source, target, OPTIONS_BY_ENTRY_POINT[source]);
+    await replaceAtomically(join(ROOT, target), (file) =>
+      bundleEntryPoint(ROOT, source, file, OPTIONS_BY_ENTRY_POINT[source]),
+    );
   }
-  await copyFile(join(ROOT, IMPORT_FILTER), join(ROOT, "dist/agent", basename(IMPORT_FILTER)));
+  await replaceAtomically(join(ROOT, "dist/agent", basename(IMPORT_FILTER)), (file) =>
+    copyFile(join(ROOT, IMPORT_FILTER), file),
+  );
   return missing;
 }
 

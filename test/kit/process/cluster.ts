@@ -73,6 +73,8 @@ export interface LoopbackClusterOptions {
 
 /** A running cluster. `close` kills its processes and deletes its files. */
 export class LoopbackCluster {
+  /** The programs are bundled once per process. */
+  private static bundling: Promise<string[]> | undefined;
   readonly name = "shop";
   readonly instances: LoopbackInstance[] = [];
   intent!: ClusterIntent;
@@ -94,7 +96,7 @@ export class LoopbackCluster {
 
   /** Starts the supervisors and agents and sends the first intent. It does not wait for a primary. */
   static async start(options: LoopbackClusterOptions = {}): Promise<LoopbackCluster> {
-    const missing = await bundlePodPrograms();
+    const missing = await (LoopbackCluster.bundling ??= bundlePodPrograms());
     if (missing.length > 0) throw new Error(`failed to bundle ${missing.join(", ")}`);
     const directory = await mkdtemp(path.join(tmpdir(), "porpoise-cluster-"));
     const cluster = new LoopbackCluster(directory, options);
