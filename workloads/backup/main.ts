@@ -274,6 +274,9 @@ function exitWithError(error: unknown): never {
   process.exit(1);
 }
 
+// Node.js would exit with code 0 if the command waits for something that can no longer happen.
+process.once("beforeExit", () => exitWithError(new Error("the Job stopped before its command had finished")));
+
 main(process.argv.slice(2)).then((result) => {
   writeResult(result);
   process.exit(0);

@@ -20,3 +20,18 @@ test("a restore that is terminated before its download reports the signal", asyn
     result: { error: "the Job was terminated by SIGTERM" },
   });
 });
+
+test("a Job fails if its command can never finish", async () => {
+  const backups = await SampleBackupStore.create();
+  const directory = backups.writeFiles({
+    "hang.cjs": Buffer.from('require("node:fs/promises").readdir = () => new Promise(() => {});'),
+  });
+  const program = join(directory, "backup.js");
+  await bundleEntryPoint(CHECKOUT_ROOT, "workloads/backup/main.ts", program);
+  const env = { NODE_OPTIONS: `--require ${join(directory, "hang.cjs")}` };
+  const config = { store: { kind: "directory", path: directory } };
+  expect(await startBackupJobProcess(directory, "list", config, { program, env }).ended).toEqual({
+    code: 1,
+    result: { error: "the Job stopped before its command had finished" },
+  });
+});
