@@ -208,7 +208,7 @@ bench-cost: $(DEPS) ## Compare throughput, commit latency and idle load with pla
 bench-sysbench: $(DEPS) ## Compare sysbench oltp_read_write with three plain semi-synchronous servers ## ROUNDS=20 DURATION_S=5
 	@$(TSX) test/bench/cost/sysbench.ts
 
-bench-topologies: $(DEPS) ## Run only the topology and proxy parts of bench-failover and bench-cost ## FORM_N=5 FORM_ROWS= VARIANTS= PROXYSQL= ROUNDS=5 MS=4000
+bench-topologies: $(DEPS) ## Run only the topology and proxy parts of bench-failover and bench-cost ## FORM_N=5 FORM_REPEAT=1 FORM_ROWS= VARIANTS= PROXYSQL= ROUNDS=5 MS=4000
 	@$(TSX) test/bench/topologies.ts
 
 bench-controller: $(DEPS) ## Measure one controller with many clusters and simulated pods (no sandbox) ## SIZES=10,100,1000 MINUTES=1 (idle time per size) BASELINE=commit
