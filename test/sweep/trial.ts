@@ -19,10 +19,10 @@ export const OPTION_SWEEP_MODES = ["start", "creation", "online"] as const;
 export type OptionSweepMode = (typeof OPTION_SWEEP_MODES)[number];
 
 /**
- * Allows three members to start on a busy machine. A broken cluster takes this long to detect, unless mysqld
- * reports an error.
+ * Allows three members to start on a busy machine, and a clone to wait for `clone_delay_after_data_drop`. A
+ * broken cluster takes this long to detect, unless mysqld reports an error.
  */
-const SETTLED_MS = 90_000;
+const SETTLED_MS = 150_000;
 /** Allows time to create the application's account, and to restart mysqld if it has exited. */
 const CLIENT_MS = 45_000;
 
