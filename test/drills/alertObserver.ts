@@ -42,11 +42,12 @@ export function findFalseAlarms(
   notifications: readonly AlertNotification[],
   expected: readonly string[],
 ): readonly string[] {
+  const hadOutage = notifications.some(({ labels }) => getAlertKey(labels) === "PorpoiseNobodyWrites");
   const falseAlarms = notifications.filter(({ status, labels, atMs }, index) => {
     const key = getAlertKey(labels);
     if (status !== "firing" || expected.includes(key)) return false;
     // An outage really does use up the error budget, and this warning outlasts the page that inhibits it.
-    if (key === "PorpoiseWritesMissTheirGoal" && expected.includes("PorpoiseNobodyWrites")) return false;
+    if (key === "PorpoiseWritesMissTheirGoal" && hadOutage) return false;
     const end = notifications.slice(index + 1).find((later) => isDeepStrictEqual(later.labels, labels));
     // Alertmanager does not report the end of an alert that was inhibited in the meantime.
     const firedMs = end?.status === "resolved" ? end.atMs - atMs : 0;

@@ -27,6 +27,16 @@ test.each([
   expect(findFalseAlarms(notifications, [alertname])).toEqual([]);
 });
 
+test("a missed availability objective is not a false alarm after a short outage", () => {
+  const notifications = [
+    { status: "firing", labels: { alertname: "PorpoiseNobodyWrites" }, atMs: 0 },
+    { status: "resolved", labels: { alertname: "PorpoiseNobodyWrites" }, atMs: 16_000 },
+    { status: "firing", labels: { alertname: "PorpoiseWritesMissTheirGoal" }, atMs: 16_000 },
+    { status: "resolved", labels: { alertname: "PorpoiseWritesMissTheirGoal" }, atMs: 176_000 },
+  ] as const;
+  expect(findFalseAlarms(notifications, [])).toEqual([]);
+});
+
 test("reads a runbook's commands and fills in the alert's cluster and member", () => {
   const commands = readRunbookCommands("PorpoiseMemberDown", "Diagnosis");
   expect(commands.map((one) => substituteRunbookNames(one, { cluster: "west", member: "west-2" }))).toEqual([
