@@ -53,9 +53,11 @@ test("a resumed run repeats only the steps that failed or did not run, and a new
   const directory = mkdtempSync(join(tmpdir(), "long-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const started = [];
+  const resets = [];
   const steps = ["test/a.ts", "make b N=1", "c"].map((name) => ({
     name,
     minutes: 1,
+    reset: () => resets.push(name),
     async run(_minutes, print) {
       started.push(name);
       print(`output of ${name}`);
@@ -74,6 +76,7 @@ test("a resumed run repeats only the steps that failed or did not run, and a new
   const { results } = await run("new", true, () => false);
   expect(started.slice(2)).toEqual(["make b N=1", "c"]);
   expect(results.map(({ commit, failed }) => `${commit} ${failed}`)).toEqual(["old 0", "new 0", "new 0"]);
+  expect(resets).toEqual(listNames(steps));
 
   expect(await run("new", false, () => true)).toEqual({ results: [], notRun: listNames(steps) });
 });

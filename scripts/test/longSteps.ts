@@ -1,5 +1,5 @@
 /** Lists every test that CI does not run: one step per test file, and one per fault campaign or other command. */
-import { readdirSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { CHECKOUT_ROOT } from "../lib/directories";
 import { listSeriesTestFiles } from "./series";
@@ -14,6 +14,7 @@ const SKIP_REASONS: readonly (readonly [RegExp, string])[] = [
   [/ > .*ProxySQL/, "PROXYSQL is not set to a ProxySQL binary"],
   [/objectStores.* > .*wrong credentials/, "this emulator does not check credentials"],
   [/migration\/(onlineMigration|parallelCopy|sourceActivity)\./, "it applies only to other kinds of source"],
+  [/drills\.test\./, "it passed before the run was resumed"],
   [/firstSteps\/sandbox\./, "this machine cannot run the sandbox"],
 ];
 
@@ -32,8 +33,8 @@ export function explainSkippedTests(outcome: TestStepOutcome): TestStepOutcome {
 }
 
 function defineFileStep(project: string, file: string, series?: string): TestStep {
-  const minutes = project === "drills" ? 240 : 90;
-  const { run } = defineVitestStep(project, minutes, [file], series);
+  const minutes = 90;
+  const { run } = defineVitestStep(project, minutes, [file], series ? [`MYSQL=${series}`] : []);
   const name = series ? `${file} on MySQL ${series}` : file;
   const step: TestStep = { name, minutes, run: (...args) => run(...args).then(explainSkippedTests) };
   return file.includes("/proxysql") ? requireProxysql(step) : step;
@@ -45,6 +46,18 @@ const defineFileSteps = (project: string, folder: string): TestStep[] =>
     .map((file) => join(folder, file))
     .sort()
     .map((file) => defineFileStep(project, file, STARTS_ON_MYSQL_8_0.test(file) ? "8.0" : undefined));
+
+/** The drills take an hour, so a resumed run repeats only those that have not passed. */
+function defineDrillStep(): TestStep {
+  const name = "test/drills/long/drills.test.ts";
+  const { minutes, run } = defineVitestStep("drills", 240, [name], ["RESUME=1"]);
+  return {
+    name,
+    minutes,
+    run: (...args) => run(...args).then(explainSkippedTests),
+    reset: () => rmSync(join(CHECKOUT_ROOT, "out", "drills"), { recursive: true, force: true }),
+  };
+}
 
 const defineMakeStep = (args: string, minutes: number): TestStep =>
   defineCommandStep(`make ${args}`, minutes, "make", ...args.split(" "));
@@ -85,7 +98,7 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   ...defineFileSteps("e2e-long", "test/e2e/long"),
   defineFileStep("e2e", "test/e2e/", "8.4"),
   ...defineFileSteps("changes", "test/e2e/changes"),
-  ...defineFileSteps("drills", "test/drills/long"),
+  defineDrillStep(),
   defineMakeStep("test-model-sandbox", 240),
   ...RELEASES.map((release) => defineMakeStep(`test-upgrade FROM=${release}`, 60)),
   ...defineFileSteps("first-steps", "test/firstSteps"),

@@ -30,7 +30,10 @@ export async function runResumableSteps(
     existsSync(getPath(step, "json"))
       ? (JSON.parse(readFileSync(getPath(step, "json"), "utf8")) as RecordedStepResult)
       : undefined;
-  if (!resume) for (const step of steps) rmSync(getPath(step, "json"), { force: true });
+  for (const step of resume ? [] : steps) {
+    rmSync(getPath(step, "json"), { force: true });
+    step.reset?.();
+  }
   for (const [index, step] of steps.entries()) {
     if (readResult(step)?.failed === 0 || isOutOfTime()) continue;
     print(`[${index + 1}/${steps.length}] ${step.name}`);

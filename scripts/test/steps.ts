@@ -19,6 +19,8 @@ export interface TestStep {
   /** The time limit. It allows for a machine that is four times slower than an idle one with two cores. */
   readonly minutes: number;
   readonly run: (minutes: number, print?: (output: string) => void) => Promise<TestStepOutcome>;
+  /** Deletes the progress that the step saves itself. A run that is not resumed calls this first. */
+  readonly reset?: () => void;
 }
 
 const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
@@ -48,7 +50,7 @@ export function defineVitestStep(
   project: string,
   minutes: number,
   files: readonly string[] = [],
-  series?: string,
+  environment: readonly string[] = [],
 ): TestStep {
   // Two selections of one project's files may run concurrently in one checkout.
   const report = join(
@@ -60,7 +62,7 @@ export function defineVitestStep(
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
   const commandLine: CommandWithArgs = [
     "env",
-    ...(series ? [`MYSQL=${series}`] : []),
+    ...environment,
     POD_NODEJS_BINARY,
     getToolPath("vitest"),
     "run",
