@@ -21,12 +21,12 @@ test("an agent session sets the variables that it relies on, without changing gl
 
 test.each([
   { asked: {}, gets: {} },
-  { asked: { max_connections: "40" }, gets: { max_connections: "64", max_user_connections: "40" } },
+  { asked: { max_connections: "40" }, gets: { max_connections: "72", max_user_connections: "40" } },
   {
     asked: { max_connections: "40", max_user_connections: "0" },
-    gets: { max_connections: "64", max_user_connections: "40" },
+    gets: { max_connections: "72", max_user_connections: "40" },
   },
-  { asked: { max_connections: "40", max_user_connections: "7" }, gets: { max_connections: "64" } },
+  { asked: { max_connections: "40", max_user_connections: "7" }, gets: { max_connections: "72" } },
   {
     asked: { max_connections: "100000" },
     gets: { max_connections: "100000", max_user_connections: "100000" },

@@ -28,8 +28,11 @@ export const PERSISTENT_SESSIONS_BY_ROLE = {
 /** All other sessions are closed after this idle time. */
 export const SESSION_IDLE_TIMEOUT_MS = 10_000;
 
-/** Covers up to 15 agent sessions, one connection per replica, and the connections of a clone. */
-const RESERVED_CONNECTIONS = 24;
+/**
+ * Covers the agent's sessions, one connection per replica, and root. Just after a start and a promotion, the
+ * agent has 24 sessions. Half of them then time out, which leaves room for the connections of a clone.
+ */
+const RESERVED_CONNECTIONS = 32;
 /** The largest value that MySQL accepts. */
 const MAX_CONNECTIONS = 100_000;
 

@@ -37,6 +37,12 @@ const queryAsRoot = (sql: string): Promise<Record<string, unknown>[]> => {
   return queryOnNewConnection({ socketPath: `${primary.directory}/run/mysqld.sock`, user, password }, sql);
 };
 
+test("the application gets exactly max_connections connections, even just after a promotion", async () => {
+  for (let n = 0; n < MAX_CONNECTIONS; n += 1)
+    connections.push(await connectAsApplication(primary.host, 5_000));
+  await expect(connectAsApplication(primary.host, 5_000)).rejects.toMatchObject({ errno: 1203 });
+});
+
 test("the primary's agent uses at most nine connections", async () => {
   const own = "SELECT COUNT(*) n FROM performance_schema.processlist WHERE user = 'porpoise'";
   // Seven are persistent, two poll the accounts, and this query adds one.
@@ -45,12 +51,6 @@ test("the primary's agent uses at most nine connections", async () => {
     async () => Number((await primary.sql(own))[0]?.["n"]) <= 10,
     30_000,
   );
-});
-
-test("the application gets exactly max_connections connections", async () => {
-  for (let n = 0; n < MAX_CONNECTIONS; n += 1)
-    connections.push(await connectAsApplication(primary.host, 5_000));
-  await expect(connectAsApplication(primary.host, 5_000)).rejects.toMatchObject({ errno: 1203 });
 });
 
 test("the status reports that the primary is writable but connections are exhausted", async () => {
