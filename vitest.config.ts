@@ -34,6 +34,7 @@ export default defineConfig({
           hookTimeout: TIMEOUT_MS.unit,
           // Loading each module once instead of once per file cuts the run time to a third.
           isolate: false,
+          setupFiles: ["test/kit/leakedTimers.ts"],
           // Vitest would leave one core to itself, which is half of two.
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 1 },
