@@ -1,6 +1,7 @@
 /** Lists every test that CI does not run: one step per test file, and one per fault campaign or other command. */
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { removeDrillResults } from "../../test/drills/results";
 import { CHECKOUT_ROOT } from "../lib/directories";
 import { listSeriesTestFiles } from "./series";
 import { defineCommandStep, defineVitestStep, type TestStep } from "./steps";
@@ -32,11 +33,18 @@ export function explainSkippedTests(outcome: TestStepOutcome): TestStepOutcome {
   };
 }
 
+const withSkipReasons = (name: string, { minutes, run }: TestStep): TestStep => ({
+  name,
+  minutes,
+  run: (...args) => run(...args).then(explainSkippedTests),
+});
+
 function defineFileStep(project: string, file: string, series?: string): TestStep {
-  const minutes = 90;
-  const { run } = defineVitestStep(project, minutes, [file], series ? [`MYSQL=${series}`] : []);
   const name = series ? `${file} on MySQL ${series}` : file;
-  const step: TestStep = { name, minutes, run: (...args) => run(...args).then(explainSkippedTests) };
+  const step = withSkipReasons(
+    name,
+    defineVitestStep(project, 90, [file], series ? [`MYSQL=${series}`] : []),
+  );
   return file.includes("/proxysql") ? requireProxysql(step) : step;
 }
 
@@ -50,13 +58,8 @@ const defineFileSteps = (project: string, folder: string): TestStep[] =>
 /** The drills take an hour, so a resumed run repeats only those that have not passed. */
 function defineDrillStep(): TestStep {
   const name = "test/drills/long/drills.test.ts";
-  const { minutes, run } = defineVitestStep("drills", 240, [name], ["RESUME=1"]);
-  return {
-    name,
-    minutes,
-    run: (...args) => run(...args).then(explainSkippedTests),
-    reset: () => rmSync(join(CHECKOUT_ROOT, "out", "drills"), { recursive: true, force: true }),
-  };
+  const step = defineVitestStep("drills", 240, [name], ["RESUME=1"]);
+  return { ...withSkipReasons(name, step), reset: removeDrillResults };
 }
 
 const defineMakeStep = (args: string, minutes: number): TestStep =>

@@ -1,5 +1,5 @@
 /** Keeps each drill's result in out/drills/<id>/, so that an interrupted run can resume. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TEST_OUTPUT_DIRECTORY } from "../kit/command/result";
 
@@ -11,7 +11,9 @@ export interface DrillResult {
   readonly error?: string;
 }
 
-export const getDrillDirectory = (id: string): string => join(TEST_OUTPUT_DIRECTORY, "drills", id);
+const RESULTS_DIRECTORY = join(TEST_OUTPUT_DIRECTORY, "drills");
+
+export const getDrillDirectory = (id: string): string => join(RESULTS_DIRECTORY, id);
 const getResultPath = (id: string): string => join(getDrillDirectory(id), "result.json");
 
 export const saveDrillResult = (id: string, result: DrillResult): void =>
@@ -20,3 +22,5 @@ export const saveDrillResult = (id: string, result: DrillResult): void =>
 export const hasDrillPassed = (id: string): boolean =>
   existsSync(getResultPath(id)) &&
   (JSON.parse(readFileSync(getResultPath(id), "utf8")) as DrillResult).passed;
+
+export const removeDrillResults = (): void => rmSync(RESULTS_DIRECTORY, { recursive: true, force: true });
