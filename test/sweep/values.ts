@@ -97,6 +97,8 @@ const DEPENDENT_OPTIONS: Readonly<Record<string, string>> = {
   collation_server: "character_set_server",
   innodb_buffer_pool_size: "innodb_page_size",
   innodb_thread_concurrency: "innodb_page_size",
+  replica_compressed_protocol: "protocol_compression_algorithms",
+  slave_compressed_protocol: "protocol_compression_algorithms",
 };
 
 /** Built-in plugins and Performance Schema consumers. */

@@ -39,18 +39,12 @@ export function validateMysqlConfig(change: ClusterAdmissionChange): ValidationP
   const { version, ...spec } = applyClusterDefaults(change.next.spec);
   const config: Config = spec.config ?? {};
   const memories = listMemorySizes(change.next).map(parseQuantity);
-  const kept = listAcceptedOptions(change);
-  // A value that only the previous series accepted would prevent mysqld from starting.
-  const previousVersion = applyClusterDefaults((change.previous ?? change.next).spec).version;
-  const problems = Object.entries(config).flatMap(([key, value]) => {
-    const isKept =
-      kept.get(toBareOptionName(key)) === String(value) ||
-      change.previous?.status?.effective?.[canonicaliseOptionName(key)] === renderOptionValue(key, value, 0);
-    const mayStay =
-      isReservedOption(key) ||
-      rejectHarmfulOptionValue(buildOptionPath(key), key, { config, version: previousVersion }).length > 0;
-    return isKept && mayStay ? [] : validateOption(key, { config, version }, memories).slice(0, 1);
-  });
+  const earlierConfigs = listAcceptedConfigs(change);
+  const problems = Object.entries(config).flatMap(([key, value]) =>
+    earlierConfigs.some((earlier) => isExemptOption(key, value, earlier))
+      ? []
+      : validateOption(key, { config, version }, memories).slice(0, 1),
+  );
   return [
     ...problems,
     ...(spec.topology === "group" ? [] : rejectGroupOptions(config)),
@@ -111,13 +105,31 @@ function warnEnforcedValues(config: Config): ValidationProblem[] {
   });
 }
 
+/** Returns the options in effect and those of the accepted spec, each keyed by unprefixed name. */
+function listAcceptedConfigs({ previous }: ClusterAdmissionChange): VersionedConfig[] {
+  if (previous === undefined) return [];
+  const { version } = applyClusterDefaults(previous.spec);
+  return [previous.status?.effective, isSpecAccepted(previous) ? previous.spec.config : {}].map(
+    (options) => ({
+      config: Object.fromEntries(
+        Object.entries(options ?? {}).map(([key, value]) => [toBareOptionName(key), value]),
+      ),
+      version,
+    }),
+  );
+}
+
 /**
- * Returns the options that the controller has already accepted. They may stay even if a later release rejects
- * them, because without a path option, for example, mysqld would not find its files.
+ * An accepted option may stay even if a later release rejects it, because without a path option, for example,
+ * mysqld would not find its files. That does not apply if a change to the version or to another option is what
+ * makes it harmful.
  */
-function listAcceptedOptions({ previous }: ClusterAdmissionChange): ReadonlyMap<string, string> {
-  const config = previous !== undefined && isSpecAccepted(previous) ? (previous.spec.config ?? {}) : {};
-  return new Map(Object.entries(config).map(([key, value]) => [toBareOptionName(key), String(value)]));
+function isExemptOption(key: string, value: unknown, earlier: VersionedConfig): boolean {
+  const name = toBareOptionName(key);
+  const before = earlier.config[name];
+  if (before === undefined || renderOptionValue(key, before, 0) !== renderOptionValue(key, value, 0))
+    return false;
+  return isReservedOption(key) || rejectHarmfulOptionValue(buildOptionPath(key), name, earlier).length > 0;
 }
 
 function validateOption(

@@ -85,3 +85,32 @@ test("rejects an upgrade to a series without the configured authentication plugi
     validateMysqlConfig({ next: on("8.4"), previous: on("8.0"), facts: {} }).map(formatValidationProblem),
   ).toEqual([expect.stringContaining("must name authentication plugins that this MySQL version provides")]);
 });
+
+test.each([
+  ["replica_compressed_protocol", true, "uncompressed", 2],
+  ["loose-slave-compressed-protocol", 1, "zstd,uncompressed", 2],
+  ["replica_compressed_protocol", "ON", "ZLIB,uncompressed", 0],
+  ["replica_compressed_protocol", "OFF", "uncompressed", 0],
+  ["clone_enable_compression", "ON", "zstd,uncompressed", 0],
+])("validates %s = %s with the compression algorithms %s", (name, value, algorithms, errors) => {
+  expect(validate({ config: { [name]: value } })).toEqual([]);
+  expect(validate({ config: { [name]: value, protocol_compression_algorithms: algorithms } })).toEqual(
+    Array(errors).fill(expect.stringContaining("compressed replication requires zlib")),
+  );
+});
+
+function listRejectedUpdates(config, changes) {
+  const previous = { ...buildShopCluster({ version: "8.4", config }), status: { effective: config } };
+  const next = buildShopCluster({ version: "8.4", config: { ...config, ...changes } });
+  return validateMysqlConfig({ next, previous, facts: {} }).map(({ path }) => path.at(-1));
+}
+
+test.each([
+  [{ collation_server: "utf8mb4_bin" }, { character_set_server: "latin1" }],
+  [{ tls_ciphersuites: "", tls_version: "TLSv1.2" }, { tls_version: "TLSv1.3" }],
+  [{ authentication_policy: NATIVE, [NATIVE]: "ON" }, { [NATIVE]: "OFF" }],
+  [{ replica_compressed_protocol: "ON" }, { protocol_compression_algorithms: "uncompressed" }],
+])("a cluster with %j rejects %j, unless an earlier release accepted both", (config, changes) => {
+  expect(listRejectedUpdates(config, changes)).toContain(Object.keys(config)[0]);
+  expect(listRejectedUpdates({ ...config, ...changes }, { wait_timeout: 60 })).toEqual([]);
+});

@@ -42,6 +42,15 @@ function isValidAuthenticationPolicy(value: string, builtIn: readonly string[]):
   return new RegExp(`^${factor}(,${factor}?){0,2}$`, "i").test(value);
 }
 
+const listsAlgorithm = (list: string, algorithm: string): boolean =>
+  list.toLowerCase().split(",").includes(algorithm);
+
+/** Replicas that compress their connection always use zlib, which a server allows by default. */
+function blocksCompressedReplication(getOption: (name: string) => string): boolean {
+  const isCompressed = ["replica", "slave"].some((term) => isOn(getOption(`${term}_compressed_protocol`)));
+  return isCompressed && !listsAlgorithm(getOption("protocol_compression_algorithms") || "zlib", "zlib");
+}
+
 const HARMFUL_VALUE_RULES: readonly HarmfulValueRule[] = [
   {
     name: /^authentication_policy$/,
@@ -108,9 +117,16 @@ const HARMFUL_VALUE_RULES: readonly HarmfulValueRule[] = [
   },
   {
     name: /^protocol_compression_algorithms$/,
-    isHarmful: (value) => !value.toLowerCase().split(",").includes("uncompressed"),
+    isHarmful: (value) => !listsAlgorithm(value, "uncompressed"),
     what: "would reject uncompressed connections, including those of the agents and replicas",
     remedy: "Add uncompressed.",
+  },
+  {
+    // Both options are reported, because either may come from an option file whose line must be ignored.
+    name: /^(protocol_compression_algorithms|(replica|slave)_compressed_protocol)$/,
+    isHarmful: (_value, getOption) => blocksCompressedReplication(getOption),
+    what: "would stop replication, because compressed replication requires zlib",
+    remedy: "Add zlib to protocol_compression_algorithms, or turn off replica_compressed_protocol.",
   },
   {
     name: /^keyring_migration_/,

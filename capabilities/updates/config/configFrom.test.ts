@@ -176,3 +176,14 @@ test("keeps a path from an option file if it is already in effect", async () => 
   await expectAcceptedWithoutRestart(FROM_FILE);
   expect(effective()).toMatchObject({ tmpdir: "/tmp" });
 });
+
+test.each([
+  ["replica_compressed_protocol", "ON", { protocol_compression_algorithms: "uncompressed" }],
+  ["protocol_compression_algorithms", "uncompressed", { replica_compressed_protocol: "ON" }],
+])("ignores %s = %s in a file if it would stop replication with %j", async (name, value, config) => {
+  putTuningConfigMap(`${name} = ${value}`);
+  await w.createReadyCluster({ configFrom: [{ configMap: "tuning" }], config });
+  expect(effective()).toMatchObject(config);
+  expect(effective()).not.toHaveProperty(name);
+  expect(w.condition("ConfigApplied")?.message).toContain(`line 2: ${name} would stop replication`);
+});
