@@ -32,7 +32,8 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   NotPublished: NO_ACTION,
   RestartPending: "none, unless spec.update.strategy is onDelete; in that case, delete the pods",
   WindowPending: "none, the change is applied in the next maintenance window",
-  NoPrimary: "none, a primary is elected within seconds; if spec.failover.auto is false, fail over manually",
+  NoPrimary:
+    "if this lasts more than a few seconds, fix the cause in the message; with spec.failover.auto off, fail over manually",
   NoQuorum: "bring back one of the listed members, and do not delete any volume",
   CertificateMismatch: "restore the CA Secret, or wait for the pods to load the new certificates",
   NoSpareVoter: "bring back the missing member",
