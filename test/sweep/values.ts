@@ -113,6 +113,8 @@ const MAX_ENUM_VALUES = 4;
 /** Upper limits that keep a test's resource use acceptable. */
 const MAX_VALUES: readonly (readonly [name: RegExp, most: bigint])[] = [
   [/^performance_schema_/, 5_000n],
+  // These limits allocate nothing, and must leave room for the session buffers below.
+  [/connection_memory_limit$/, 2n ** 32n],
   [/(size|ram|mmap|memory|limit|packet|capacity|_len|length)$/, 2n ** 26n],
   [/(connections|_cache|open_files|open_files_limit|back_log)$/, 5_000n],
   [/./, 2n ** 31n - 1n],
