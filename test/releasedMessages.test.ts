@@ -27,7 +27,7 @@ import { arbitraryMessage } from "./released/messages/arbitrary";
 type Schema = Parameters<typeof parseWireMessage>[0];
 type Check = (body: unknown, more?: unknown) => unknown;
 
-/** Released agents reject keep-alive messages, which only costs them the tolerance for slow disks. */
+/** Agents before 0.4.0 reject keep-alive messages, which only costs them the tolerance for slow disks. */
 const { keepAlive: _request, keepAliveReply: _reply, ...RELEASED_RAFT_SCHEMAS } = RAFT_MESSAGE_SCHEMAS;
 
 const FOLDER = join(__dirname, "released/messages/testdata");
@@ -84,12 +84,13 @@ const WRITTEN: Readonly<Record<string, readonly object[]>> = {
   ],
 };
 
-describe.each(["23bafbb", "c43395c4", "182b52a9"])("messages from %s are accepted", (commit) => {
+describe.each(["23bafbb", "c43395c4", "182b52a9", "72e30824"])("messages from %s are accepted", (commit) => {
   const sent = { ...WRITTEN, ...recorded(commit) };
 
   test("by members", () => {
     const types = new Set(sent["raft"]?.map((message) => (message as { type: string }).type));
-    expect([...types].sort()).toEqual(Object.keys(RELEASED_RAFT_SCHEMAS).sort());
+    const schemas = checksOf(commit)["RAFT_MESSAGES"] ?? RELEASED_RAFT_SCHEMAS;
+    expect([...types].sort()).toEqual(Object.keys(schemas).sort());
     for (const message of sent["raft"] ?? []) expect(parseRaftMessage(message, "")).toEqual({ message });
   });
 
@@ -174,7 +175,7 @@ test.each<[string, Schema]>([
   });
 });
 
-describe.each(["182b52a9"])("the message schemas of %s", (commit) => {
+describe.each(["182b52a9", "72e30824"])("the message schemas of %s", (commit) => {
   const { messageIn: parseReleased, RAFT_MESSAGES: raft, ...others } = checksOf(commit);
   const released = Object.entries({ ...raft, ...others }) as unknown as [string, Schema][];
   const current: Record<string, Schema> = { ...RAFT_MESSAGE_SCHEMAS };
@@ -182,7 +183,8 @@ describe.each(["182b52a9"])("the message schemas of %s", (commit) => {
     const folder = join(__dirname, "../api/wire");
     for (const file of readdirSync(folder).filter((name) => /^\w+\.ts$/.test(name)))
       Object.assign(current, await import(join(folder, file)));
-    for (const name of Object.keys(others)) current[name] = current[renamedSchemas[name] ?? `${name}_SCHEMA`];
+    for (const name of Object.keys(others))
+      current[name] = current[renamedSchemas[name] ?? `${name}_SCHEMA`] ?? current[name];
   });
 
   test.each(released)("%s: the current code reads every field that the release can send", (name, schema) => {

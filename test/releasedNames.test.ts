@@ -37,17 +37,20 @@ beforeAll(async () => {
   today = await listPublicNames(ROOT, files.split("\n"));
 }, 300_000);
 
-test.each(["23bafbb", "c43395c4", "182b52a9"])("every public name of %s still exists", (commit) => {
-  const file = join(__dirname, "released/names", `${commit}.json`);
-  const released = JSON.parse(readFileSync(file, "utf8")) as PublicNames;
-  const gone = Object.entries(released).flatMap(([sort, words]) => {
-    const known = new Set<string>([...today[sort as keyof PublicNames], ...imageValues]);
-    return words
-      .filter((word) => !known.has(word) && !(word in REMOVED_NAMES))
-      .map((word) => `${sort}: ${word}`);
-  });
-  expect(gone.filter((name) => !RECORDED_TYPE_NAMES.includes(name))).toEqual([]);
-});
+test.each(["23bafbb", "c43395c4", "182b52a9", "72e30824"])(
+  "every public name of %s still exists",
+  (commit) => {
+    const file = join(__dirname, "released/names", `${commit}.json`);
+    const released = JSON.parse(readFileSync(file, "utf8")) as PublicNames;
+    const gone = Object.entries(released).flatMap(([sort, words]) => {
+      const known = new Set<string>([...today[sort as keyof PublicNames], ...imageValues]);
+      return words
+        .filter((word) => !known.has(word) && !(word in REMOVED_NAMES))
+        .map((word) => `${sort}: ${word}`);
+    });
+    expect(gone.filter((name) => !RECORDED_TYPE_NAMES.includes(name))).toEqual([]);
+  },
+);
 
 test("the Secrets still have the keys of release 0.2.0", () => {
   const login = { username: "app", password: "x", database: "app" };

@@ -13,6 +13,7 @@ import type { LoopbackCluster, LoopbackInstance } from "./cluster";
 const run = promisify(execFile);
 
 export const RELEASE_0_3_0 = "182b52a9";
+export const RELEASE_0_4_0 = "72e30824";
 
 /**
  * Builds the pod programs of a commit from the git history, once. Returns their directory, for the `programs`
@@ -26,8 +27,8 @@ export async function buildReleasedPrograms(commit: string): Promise<string> {
   const source = await mkdtemp(join(parent, "source-"));
   try {
     extractCommit(commit, source);
-    // This is the path of the script in 0.3.0.
-    await run(process.execPath, ["--import", "tsx", "images/bundle.ts"], { cwd: source });
+    const script = commit === RELEASE_0_3_0 ? "images/bundle.ts" : "scripts/images/bundle.ts";
+    await run(process.execPath, ["--import", "tsx", script], { cwd: source });
     // Another test file may have built the same commit in the meantime.
     if (!existsSync(programs)) await rename(join(source, "dist/agent"), programs);
   } finally {

@@ -32,6 +32,10 @@ interface Layout {
   readonly accounts?: string;
   /** The folder whose modules turn Raft's state into the input of `status`, in releases that have one. */
   readonly topology?: string;
+  /** Defaults to 1. The seeds must produce every type of message, including the rare keep-alive messages. */
+  readonly firstSeed?: number;
+  /** The release's names for the exports that this script uses, by their names up to 0.3.0. */
+  readonly renamed?: Readonly<Record<string, string>>;
   /** Module → its checks. Absent if the release validates every message with a schema in api/wire/. */
   readonly checks?: Readonly<Record<string, readonly string[]>>;
 }
@@ -78,6 +82,30 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
     defaults: "capabilities/cluster/cluster",
     intent: "capabilities/cluster/intent",
     accounts: "capabilities/users/document",
+  },
+  "72e30824": {
+    history: "agent/topology/history",
+    status: "agent/http/status",
+    topology: "agent/raftTopology",
+    simulation: ["test/sim/simulation", "ClusterSimulation"],
+    defaults: "capabilities/core/cluster/cluster",
+    intent: "capabilities/core/cluster/intent",
+    accounts: "capabilities/accounts/users/desiredAccounts",
+    firstSeed: 500_300,
+    renamed: {
+      emptyHistory: "EMPTY_MEMBER_HISTORY",
+      memberStatus: "buildMemberStatus",
+      memberOf: "summariseRaftMember",
+      reportOf: "buildRaftStatusReport",
+      runSchedule: "runFaultSchedule",
+      defaulted: "toDefaultedCluster",
+      intentOf: "buildAgentIntent",
+      documentOf: "buildAccountsDocument",
+      wantedDatabase: "buildDesiredDatabase",
+      wantedUser: "buildDesiredUser",
+      RAFT_MESSAGES: "RAFT_MESSAGE_SCHEMAS",
+      messageIn: "parseWireMessage",
+    },
   },
 };
 
@@ -128,7 +156,10 @@ const snapshot = {
 };
 
 /** Collects Raft messages and member statuses from the release's simulation. */
-function simulated(load: Load, { history, status, topology, simulation: [module, name] }: Layout) {
+function simulated(
+  load: Load,
+  { history, status, topology, firstSeed = 1, simulation: [module, name] }: Layout,
+) {
   const [raft, statuses] = [new Map<string, Forms>(), new Forms()];
   const { emptyHistory } = load<{ emptyHistory: object }>(history);
   const { memberStatus } = load<{ memberStatus: Build }>(status);
@@ -172,8 +203,12 @@ function simulated(load: Load, { history, status, topology, simulation: [module,
       );
     send.call(this, from, to, message);
   };
-  const { runSchedule } = load<{ runSchedule: (seed: number) => unknown }>("test/sim/schedule");
-  for (let seed = 1; seed <= SEEDS; seed += 1) runSchedule(seed);
+  const { runSchedule } = load<{ runSchedule: (seed: number) => { failure?: unknown } }>("test/sim/schedule");
+  for (let seed = firstSeed; seed < firstSeed + SEEDS; seed += 1) {
+    // The simulation reports an exception in the functions above as a failed schedule.
+    const { failure } = runSchedule(seed);
+    if (failure !== undefined) throw new Error(`seed ${seed} failed: ${JSON.stringify(failure)}`);
+  }
   return { raft: [...raft.values()].flatMap(({ kept }) => kept), statuses: statuses.kept };
 }
 
@@ -262,7 +297,8 @@ async function bundleChecks(folder: string, { checks = {} }: Layout, outfile: st
 }
 
 /** Bundles every message schema of api/wire/ with `messageIn`, which validates a message against one. */
-async function bundleSchemas(folder: string, load: Load, outfile: string): Promise<void> {
+async function bundleSchemas(folder: string, { renamed = {} }: Layout, outfile: string): Promise<void> {
+  const load: Load = (module) => require(join(folder, module));
   const entry = readdirSync(join(folder, "api/wire"))
     .filter((file) => /^\w+\.ts$/.test(file))
     .flatMap((file) =>
@@ -271,8 +307,9 @@ async function bundleSchemas(folder: string, load: Load, outfile: string): Promi
         .map(([name]) => `export { ${name} } from "./api/wire/${file}";`),
     );
   entry.push(
-    'export { RAFT_MESSAGES } from "./api/wire/raft";',
-    'export { messageIn } from "./api/wire/schema";',
+    ...Object.entries({ RAFT_MESSAGES: "raft", messageIn: "schema" }).map(
+      ([name, file]) => `export { ${renamed[name] ?? name} as ${name} } from "./api/wire/${file}";`,
+    ),
   );
   await build({
     stdin: { contents: entry.join("\n"), resolveDir: folder, loader: "ts" },
@@ -289,12 +326,16 @@ async function main(commit = ""): Promise<void> {
   const layout = LAYOUTS[commit];
   if (layout === undefined) throw new Error(`usage: record.ts ${Object.keys(LAYOUTS).join("|")}`);
   const folder = extractRelease(commit);
-  const load: Load = (module) => require(join(folder, module));
+  const load: Load = (module) => {
+    const exported = require(join(folder, module));
+    const aliases = Object.entries(layout.renamed ?? {}).map(([name, actual]) => [name, exported[actual]]);
+    return { ...Object.fromEntries(aliases), ...exported };
+  };
   const target = join(__dirname, "testdata", commit);
   const messages = { ...simulated(load, layout), ...told(load, layout) };
   writeFileSync(`${target}.json`, `${JSON.stringify(messages)}\n`);
   if (layout.checks) await bundleChecks(folder, layout, `${target}.cjs`);
-  else await bundleSchemas(folder, load, `${target}.cjs`);
+  else await bundleSchemas(folder, layout, `${target}.cjs`);
 }
 
 void main(process.argv[2]);
