@@ -6,6 +6,7 @@ import * as path from "node:path";
 import { getErrorMessage } from "../lib/errorMessage";
 import type { FencedInstance, ClusterIntent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
+import type { PublishedEndpoint } from "../api/wire/publish";
 import { startAgent } from "./startup";
 import { writeClientOptions } from "./clientOptions";
 import { mayStoredObjectsReadInsertIds } from "./drain/insertIds";
@@ -44,6 +45,7 @@ import { killMysqldViaSupervisor } from "./mysqld/supervisorClient";
 import { printDecryptedBinlog } from "./mysqld/printLog";
 import {
   fetchPeerStatus,
+  fetchPrimaryAddresses,
   publishThroughPeer,
   requestPeerDrain,
   selectVerificationPeers,
@@ -63,6 +65,7 @@ import {
   createFilePublishTarget,
   createKubePublishTarget,
   createEndpointPublisher,
+  PrimaryServiceWatcher,
   ProxyPauseTracker,
   ProxyRouteNotifier,
   SERVICE_ACCOUNT_DIRECTORY,
@@ -76,6 +79,7 @@ import { watchEventLoopStalls } from "./stalls";
 import { StatementCostHistory } from "./statements/history";
 import { isDiskFullError } from "./store/diskFull";
 import { openAgentStateStore, type AgentStateStore } from "./store/store";
+import { isElectedLeader } from "./topology/member";
 import type { ReplicationTopology } from "./topology/topology";
 
 /**
@@ -135,13 +139,14 @@ async function main(): Promise<void> {
   });
   const holders = new ProxyPauseTracker(systemClock.now);
   const holdClients = (): Promise<boolean> => holders.waitUntilPaused(PROXY_PAUSE_TIMEOUT_MS);
-  const member = await createMysqldForTopology(env, { store, intents, peers, log, holdClients });
+  const target = await createPublishTarget(env);
+  const primaryService = await openPrimaryServiceWatcher({ env, log, intents, peers, target });
+  const shared = { env, log, store, intents, peers, certificates, holders, primaryService };
+  const member = await createMysqldForTopology(env, { ...shared, holdClients });
   const { mysql } = member;
   peers.advertisePort(() => mysql.snapshot().membersPort);
-  const target = await createPublishTarget(env);
   // The supervisor counts the starts of a new bundle, so its response changes only when the agent restarts.
   const [sha256, refused] = await Promise.all([hashRunningBundle(), mysql.readBundleRejection()]);
-  const shared = { env, log, store, intents, peers, certificates, holders };
   const agent = assembleAgent({ ...shared, ...member, target, fatal, sha256, refused });
   await listenWithoutTls(createAgentHealthApp(createHealthEndpoints(agent, agent.metrics)), {
     host: env.listen,
@@ -168,11 +173,34 @@ async function main(): Promise<void> {
   void keepProgramCodeResident();
   if (!env.dataless) watchLogs(env, { mysql, intents, log });
   const { topology } = agent;
+  if (!env.dataless) primaryService.start(() => isElectedLeader(topology.member()));
   if (!env.dataless)
     stopMysqldWhenFenced({ instance: env.instance, intent: () => intents.current(), topology, log });
   process.on("SIGTERM", () => void restartOnSigterm(agent.topology, log));
   const { id: memberId, epoch: term } = agent.topology.member();
   log.info({ memberId, term, version: env.version }, "agent started");
+}
+
+const getOwnEndpoint = ({ instance, pod, podIp: ip, node }: AgentEnv): PublishedEndpoint => ({
+  instance,
+  pod,
+  ip,
+  node,
+});
+
+function openPrimaryServiceWatcher(
+  parts: Pick<MainDependencies, "env" | "log" | "intents" | "peers" | "target">,
+): Promise<PrimaryServiceWatcher> {
+  const { env, log, intents, peers, target } = parts;
+  return PrimaryServiceWatcher.open({
+    self: getOwnEndpoint(env),
+    target,
+    intent: () => intents.current(),
+    readViaPeer: (peer) => fetchPrimaryAddresses(peers, peer),
+    markerFile: path.join(env.paths.run, "in-primary-service"),
+    now: systemClock.now,
+    log,
+  });
 }
 
 /** Lists the hosts whose certificates are accepted on port 9443. */
@@ -245,6 +273,7 @@ interface MainDependencies extends MysqldWithTopologyFactory {
   readonly certificates: CertificateSource;
   readonly holders: ProxyPauseTracker;
   readonly target: EndpointPublishTarget;
+  readonly primaryService: PrimaryServiceWatcher;
   readonly fatal: (error: unknown) => void;
   readonly sha256: string;
   readonly refused?: string;
@@ -252,11 +281,11 @@ interface MainDependencies extends MysqldWithTopologyFactory {
 
 /** Creates the components that route clients to the members, and away from them before planned work. */
 function createClientRouting(
-  { env, log, intents, peers, mysql, target, holders }: MainDependencies,
+  { env, log, intents, peers, mysql, target, holders, primaryService }: MainDependencies,
   topology: Pick<ReplicationTopology, "member" | "canCommit" | "readers">,
 ) {
   const { now } = systemClock;
-  const self = { instance: env.instance, pod: env.pod, ip: env.podIp, node: env.node };
+  const self = getOwnEndpoint(env);
   const intent = (): ClusterIntent | undefined => intents.current();
   const replica = new ReplicaDrain({ self, mysql, target, member: topology.member, intent, now, log });
   const switchover: SwitchoverDrain = new SwitchoverDrain({
@@ -279,6 +308,7 @@ function createClientRouting(
     topology: routed,
     intent,
     now,
+    primaryService,
     publishViaPeer: (peer, request) => publishThroughPeer(peers, peer, request),
   });
   const proxies = new ProxyRouteNotifier({
@@ -349,6 +379,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     ...view,
     topology,
     proxies,
+    primaryService: parts.primaryService,
     onIntent,
     metrics,
     transferCheck,

@@ -6,6 +6,7 @@ import { POD_PATHS } from "../api/wire/paths";
 import { buildEncryptionOptions, getPeerHost, type AgentEnv } from "./env";
 import type { IntentStore } from "./http/intent";
 import type { AgentLogger } from "./log";
+import type { PrimaryServicePort } from "./mysqld/options";
 import { fetchPeerStatus } from "./peerRequests";
 import type { PeerNetwork } from "./peers";
 import { createCachedSecretsReader, createRaftMysqld, readBootId, type RaftMysqld } from "./replication";
@@ -19,6 +20,7 @@ export interface MemberMysqldDependencies {
   readonly log: AgentLogger;
   /** Pauses clients at the proxies before a switchover. */
   readonly holdClients: () => Promise<boolean>;
+  readonly primaryService: PrimaryServicePort;
 }
 
 export async function createMemberMysqld(
@@ -33,7 +35,7 @@ export async function createMemberMysqld(
 
 export async function buildMemberMysqlOptions(
   env: AgentEnv,
-  { store, intents, peers, log, holdClients }: MemberMysqldDependencies,
+  { store, intents, peers, log, holdClients, primaryService }: MemberMysqldDependencies,
 ): Promise<Parameters<typeof createRaftMysqld>[0]> {
   const { paths } = env;
   const portOf = (member: string): number => peers.mysqldPort(getInstanceName(member)) ?? env.mysqlPort;
@@ -75,6 +77,7 @@ export async function buildMemberMysqlOptions(
     getBinlogLimit: () => intents.current()?.binlogLimit,
     host: store,
     holdClients,
+    primaryService,
     log: (text, fields) => log.info(fields ?? {}, text),
   };
 }

@@ -1,7 +1,11 @@
 /** Requests to other agents, apart from the topology's own messages. */
 import { DRAIN_PATH, DRAIN_RESPONSE_SCHEMA, type DrainResponse } from "../api/wire/drain";
 import type { MemberStatus } from "../api/wire/memberStatus";
-import type { PublishEndpointsRequest } from "../api/wire/publish";
+import {
+  PRIMARY_ADDRESSES_PATH,
+  PRIMARY_ADDRESSES_SCHEMA,
+  type PublishEndpointsRequest,
+} from "../api/wire/publish";
 import { parseWireMessageJson } from "../api/wire/schema";
 import {
   CHECKSUM_RESPONSE_SCHEMA,
@@ -76,6 +80,22 @@ export async function publishThroughPeer(
   if (reply.status === 204) return { result: "written" };
   if (reply.status === 409) return JSON.parse(reply.body) as EndpointPublishOutcome;
   return { result: "unreachable", reason: `the agent of ${instance} responded with HTTP ${reply.status}` };
+}
+
+/** @throws Error if the peer does not respond successfully, as is the case before release 0.5.0. */
+export async function fetchPrimaryAddresses(
+  peers: PeerNetwork,
+  instance: string,
+): Promise<readonly string[]> {
+  const { status, body } = await peers.request(instance, {
+    method: "GET",
+    path: PRIMARY_ADDRESSES_PATH,
+    timeoutMs: 2_500,
+  });
+  const answer = parseWireMessageJson(PRIMARY_ADDRESSES_SCHEMA, body);
+  if (status !== 200 || typeof answer === "string")
+    throw new Error(`the agent of ${instance} responded with HTTP ${status}`);
+  return answer.addresses;
 }
 
 const DRAIN_TIMEOUTS_MS = { GET: 1_000, POST: 7_000 };

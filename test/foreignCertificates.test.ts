@@ -101,6 +101,7 @@ describe.each(["another workload", "a cluster of the same name elsewhere"])(
       ["PUT", "/v1/agent"],
       ["POST", "/v1/raft"],
       ["POST", "/v1/publish"],
+      ["GET", "/v1/primary-addresses"],
     ] as const)("%s %s is rejected", async (method, path) => {
       handledRequests.length = 0;
       expect(await ask(method, path)).toBe(403);

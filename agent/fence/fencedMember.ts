@@ -44,6 +44,7 @@ export function createFencedAgentApi({
     raft: () => ({ status: 503, refused: REASON }),
     transfer: () => ({ accepted: false, reason: REASON }),
     publish: async () => ({ result: "unreachable", reason: REASON }),
+    readPrimaryAddresses: async () => refused,
     countConnections: async () => refused,
     drainConnections: async () => refused,
     recover: async () => refused,

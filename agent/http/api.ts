@@ -17,7 +17,7 @@ import type { UpgradeChecker } from "../mysqld/upgradeCheck";
 import type { DeclaredAccountsPort, SiteSwitchoverPort, DataVerificationPort } from "../replication/control";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { CertificateSource } from "../peers";
-import type { EndpointPublisher, ProxyRouteNotifier } from "../publish";
+import type { EndpointPublisher, PrimaryServiceWatcher, ProxyRouteNotifier } from "../publish";
 import type { ReplicationTopology } from "../topology/topology";
 import { parseAccountsRequest } from "./accountsRequest";
 import type { AgentApi, AgentHealthEndpoints } from "./apps";
@@ -44,6 +44,7 @@ export interface AgentApiDependencies {
   readonly intents: IntentStore;
   readonly hostStats: HostStats;
   readonly publisher: EndpointPublisher;
+  readonly primaryService: Pick<PrimaryServiceWatcher, "readAddresses">;
   readonly proxies: Pick<ProxyRouteNotifier, "poll">;
   readonly certificates: Pick<CertificateSource, "current">;
   readonly replicaDrain: Pick<ReplicaDrain, "countConnections" | "closeConnections">;
@@ -79,6 +80,7 @@ export function collectMemberStatus(
   dependencies: Omit<
     AgentApiDependencies,
     | "onIntent"
+    | "primaryService"
     | "proxies"
     | "replicaDrain"
     | "recovery"
@@ -140,6 +142,8 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
     membersPort: () => dependencies.mysql.snapshot().membersPort,
     raft: (body, caller) => topology.receiveMessage(body, caller),
     publish: (request) => publisher.writeForPeer(request),
+    readPrimaryAddresses: () =>
+      dependencies.primaryService.readAddresses().then((addresses) => ({ addresses }), toConflictResponse),
     async site(body, kind) {
       const schema = kind === "skip" ? TRANSACTION_SKIP_REQUEST_SCHEMA : WRITER_ROLE_REQUEST_SCHEMA;
       const request = parseWireMessage(schema, body);

@@ -12,7 +12,12 @@ import type { IntentResponse } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { StatementExample, TopStatementsReport } from "../../api/wire/statements";
 import type { UpgradeCheckResponse } from "../../api/wire/upgradeCheck";
-import { PUBLISH_REQUEST_SCHEMA, type PublishEndpointsRequest } from "../../api/wire/publish";
+import {
+  PRIMARY_ADDRESSES_PATH,
+  PUBLISH_REQUEST_SCHEMA,
+  type PrimaryAddressesResponse,
+  type PublishEndpointsRequest,
+} from "../../api/wire/publish";
 import { parseWireMessage } from "../../api/wire/schema";
 import type { AgentUpdateResponse } from "../../api/wire/agentUpdate";
 import { ROUTE_PATH, type AgentRoute } from "../../api/wire/route";
@@ -57,6 +62,7 @@ export interface AgentApi {
   /** Runs one step of a switchover between a source cluster and its standby, or skips a transaction. */
   site(body: unknown, kind?: "skip"): Promise<WriterRoleResponse | ErrorResponse>;
   publish(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome>;
+  readPrimaryAddresses(): Promise<PrimaryAddressesResponse | ErrorResponse>;
   recover(body: unknown): Promise<QuorumRecoveryPlan | QuorumRecoveryResult | QuorumRecoveryRejection>;
   restore(body: unknown): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection>;
   verify(body: unknown): DataVerificationReport | VerificationRejection;
@@ -185,6 +191,9 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
         return void response.status(400).json({ reason: "the request body must contain an agent bundle" });
       send(response, await api.renew(bundle, request.get("x-sha256") ?? ""));
     },
+  );
+  app.get(PRIMARY_ADDRESSES_PATH, async (_request, response) =>
+    send(response, await api.readPrimaryAddresses()),
   );
   app.post("/v1/publish", async (request, response) => {
     const publishRequest = parseWireMessage(PUBLISH_REQUEST_SCHEMA, request.body);

@@ -56,6 +56,22 @@ export interface MysqlPaths {
   readonly agentTls?: string;
 }
 
+/** Where the primary Service routes, as far as this member knows. */
+export type PrimaryServiceState =
+  /** The agent has just started. This lasts for at most two seconds. */
+  | { readonly routes: "unknown" }
+  /** The Service names this pod, or did so or may have done so when that was last known. */
+  | { readonly routes: "here" }
+  /** `since` is when this member saw it change, in monotonic milliseconds, or -Infinity. */
+  | { readonly routes: "elsewhere"; readonly since: number };
+
+/** Implemented by agent/publish/primaryService.ts. */
+export interface PrimaryServicePort {
+  state(): PrimaryServiceState;
+  /** Writers no longer arrive here, so a later agent in this pod need not expect them. */
+  forget(): void;
+}
+
 interface Host {
   readonly host: string;
   readonly port: number;
@@ -112,6 +128,7 @@ export interface ManagedMysqldOptions {
    * exists.
    */
   holdClients?(): Promise<boolean>;
+  readonly primaryService?: PrimaryServicePort;
   /** Whether this member is meant to be a voter, whose repair goes before a backup. */
   isIntendedVoter?(): boolean;
   getBinlogLimit?(): BinlogSizeLimit | undefined;
@@ -151,9 +168,8 @@ export interface MysqldLimits {
   /** How often declared accounts and databases are compared with mysqld, and tablespaces are checked. */
   readonly declaredMs: number;
   /**
-   * The longest time for which the nodes' proxies may still route clients to a former primary. It stays
-   * offline for that long, so clients reconnect. As a replica it would accept them and then reject their
-   * writes.
+   * The longest time for which the nodes' proxies may still route clients to a member that has left the
+   * primary Service. It stays offline for that long (agent/replication/lateWriters.ts).
    */
   readonly lateMs: number;
   /**

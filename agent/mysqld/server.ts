@@ -4,6 +4,7 @@
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { LateWriterGate } from "../replication/lateWriters";
 import type { MemberId } from "../topology/member";
 import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
 import { AuditExcludedLogins } from "./auditExclusions";
@@ -33,6 +34,7 @@ import { SupervisorClient } from "./supervisorClient";
 
 /** The session that kills other connections. */
 const CONTROL = "control";
+const REJECTED_LOGINS_QUERY = "SHOW GLOBAL STATUS LIKE 'Aborted_connects'";
 
 export interface MysqldLifecycleListener {
   /** Not called for exits that are part of an action (`withoutExitReports`). */
@@ -46,6 +48,8 @@ export class MysqldServer {
   readonly supervisor: SupervisorClient;
   /** Defined only on an encrypted member. */
   readonly keyring: KeyringManager | undefined;
+  /** Decides when this member may admit readers while it is not the primary. */
+  readonly lateWriters: LateWriterGate;
   readonly oomKills = new OomKillDetector();
   readonly borrowed = new AuditExcludedLogins();
   readonly logins = new SwitchoverLoginHold(() => this.session("open"));
@@ -164,6 +168,13 @@ export class MysqldServer {
     const { encryption, command, log } = options;
     const { datadir } = options.paths;
     this.keyring = encryption && new KeyringManager({ encryption, command, datadir, log });
+    this.lateWriters = new LateWriterGate({
+      service: options.primaryService,
+      ledUntil: () => this.ledUntil,
+      lateMs: this.limits.lateMs,
+      countRejectedLogins: () => this.countRejectedLogins(),
+      now: () => performance.now(),
+    });
     this.supervisor = new SupervisorClient(options.paths.supervisorSocket, {
       onExit: (exit) => this.onExit(exit),
       onShutdown: (limitMs) => listener.onShutdown(limitMs),
@@ -174,6 +185,12 @@ export class MysqldServer {
   /** How much longer writers may still be routed to this former primary. Zero once that time has passed. */
   get lateMs(): number {
     return Math.max(0, this.ledUntil + this.limits.lateMs - performance.now());
+  }
+
+  /** Reuses an open session, because writers are waiting for the new primary. */
+  private async countRejectedLogins(): Promise<number> {
+    const row = await this.session("observe").row(REJECTED_LOGINS_QUERY, this.limits.readOnlyMs);
+    return Number(row["Value"]);
   }
 
   get runningPid(): number | undefined {

@@ -5,4 +5,5 @@ export { createFilePublishTarget, readEndpointSliceFile, type EndpointSliceFile 
 export { createKubePublishTarget, SERVICE_ACCOUNT_DIRECTORY } from "./kubeTarget";
 export { createEndpointPublisher, type EndpointPublisher } from "./publisher";
 export { ProxyPauseTracker } from "./pauseProxies";
+export { PrimaryServiceWatcher } from "./primaryService";
 export { ProxyRouteNotifier, withProxyNotifications } from "./route";

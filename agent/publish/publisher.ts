@@ -25,6 +25,7 @@ import {
   type PublishedServiceName,
 } from "./conditionalWrite";
 import { recordEventWithRetries } from "./events";
+import type { PrimaryServiceWatcher } from "./primaryService";
 import { selectPoolEndpoints, selectPrimaryEndpoints, selectReplicaEndpoints } from "./selectEndpoints";
 import { toSecondFamilySliceKey, DualStackAddressCache, parseSliceKey } from "./dualStack";
 import { writeSliceWithPeerFallback } from "./writeWithPeers";
@@ -43,6 +44,8 @@ export interface EndpointPublisherOptions {
     instance: string,
     request: PublishEndpointsRequest,
   ) => Promise<EndpointPublishOutcome>;
+  /** Is told whenever the primary Service may have begun to route to this member. */
+  readonly primaryService?: Pick<PrimaryServiceWatcher, "trackWrite" | "recordRoutesHere">;
   /**
    * The interval between reads of the slices, which keep the connection alive and revert changes by others.
    */
@@ -152,13 +155,12 @@ class TargetPublisher implements EndpointPublisher {
     const { self, topology, log, now } = this.options;
     const [member, since] = [topology.member(), now()];
     this.publications += 1;
-    void this.writer
-      .write({ service: "primary", ...identifyWriter(member), term, endpoints: [self] })
-      .then(({ result }) => {
-        // The slice of the second IP family is written only after the election.
-        if (result === "written" && !this.options.intent()?.bothFamilies) this.writtenAhead = term;
-        log.info({ term, result, ms: Math.round(now() - since) }, "published as the next primary");
-      });
+    const request = { service: "primary", ...identifyWriter(member), term, endpoints: [self] };
+    void this.trackWrite(request, this.writer.write(request)).then(({ result }) => {
+      // The slice of the second IP family is written only after the election.
+      if (result === "written" && !this.options.intent()?.bothFamilies) this.writtenAhead = term;
+      log.info({ term, result, ms: Math.round(now() - since) }, "published as the next primary");
+    });
   }
 
   announce(event: KubernetesEventText): void {
@@ -357,7 +359,7 @@ class TargetPublisher implements EndpointPublisher {
   /** Writes directly or, if that fails or is slow, through whichever member reaches the API server first. */
   private async writeDirectlyOrViaPeers(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome> {
     const { publishViaPeer: askPeer, intent, self, now } = this.options;
-    const outcome = await writeSliceWithPeerFallback({
+    const write = writeSliceWithPeerFallback({
       own: () => this.writer.write(request),
       others: () =>
         (intent()?.members ?? [])
@@ -365,9 +367,17 @@ class TargetPublisher implements EndpointPublisher {
           .map(({ name }) => askPeer(name, request)),
       isWanted: () => this.isLeaderOfTerm(request.term),
     });
+    const outcome = await this.trackWrite(request, write);
     if (outcome.result === "written") this.changedAt = now();
     if (outcome.result === "foreign") this.reportOwnershipConflict(outcome.reason);
     return outcome;
+  }
+
+  private trackWrite<T>({ service }: PublishEndpointsRequest, write: Promise<T>): Promise<T> {
+    const { primaryService } = this.options;
+    return primaryService && parseSliceKey(service).of === "primary"
+      ? primaryService.trackWrite(write)
+      : write;
   }
 
   /** Reads the slices and, on the leader, rewrites those that were changed or deleted. */
@@ -375,6 +385,7 @@ class TargetPublisher implements EndpointPublisher {
     try {
       const before = this.publications;
       const primary = await this.writer.refresh("primary");
+      if (primary?.ips.includes(this.options.self.ip)) this.options.primaryService?.recordRoutesHere();
       const { epoch: term } = this.options.topology.member();
       if (this.options.intent()?.bothFamilies) this.second.translateEndpoints([this.options.self]); // Prefetch for an election.
       // A follower only caches the versions that it would need as the next leader.

@@ -19,6 +19,7 @@
  *   POST /v1/raft      Delivers a Raft message from a peer (raft.ts). Returns 204.
  *   GET  /v1/raft      With `Upgrade`, opens a connection for Raft messages (agent/peers/frameChannel.ts). Returns 101.
  *   POST /v1/publish   Writes an EndpointSlice for a leader that cannot reach the Kubernetes API. Returns 204.
+ *   GET  /v1/primary-addresses  Reads the primary Service's addresses for such a member (publish.ts).
  *
  * Port 8080 is plain HTTP and read-only. It serves /livez, /readyz, /primary and /replica (200 or 503),
  * /metrics, /status, and /route for proxies (route.ts).

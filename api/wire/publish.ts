@@ -41,3 +41,11 @@ export const PUBLISH_REQUEST_SCHEMA = objectSchema({
   formerClusterIds: maybe(boundedListSchema(stringSchema, MAX_FORMER_IDS)),
 });
 export type PublishEndpointsRequest = InferMessage<typeof PUBLISH_REQUEST_SCHEMA>;
+
+/** GET returns the primary Service's addresses, for a member that cannot read them itself. Since 0.5.0. */
+export const PRIMARY_ADDRESSES_PATH = "/v1/primary-addresses";
+
+export const PRIMARY_ADDRESSES_SCHEMA = objectSchema({
+  addresses: boundedListSchema(nameSchema, 2 * MAX_ENDPOINTS),
+});
+export type PrimaryAddressesResponse = InferMessage<typeof PRIMARY_ADDRESSES_SCHEMA>;
