@@ -11,12 +11,7 @@ interface StoredObject {
 }
 
 export class ReleaseFixtures {
-  private readonly objects: readonly StoredObject[];
-
-  constructor(private readonly commit: string) {
-    const list = JSON.parse(this.read("objects.json.zst").toString("utf8")) as { items: StoredObject[] };
-    this.objects = list.items;
-  }
+  constructor(private readonly commit: string) {}
 
   /** Unpacks one of its archives into a new folder. */
   unpack(name: string, folder: string): string {
@@ -27,7 +22,8 @@ export class ReleaseFixtures {
 
   /** The keys of a Secret. */
   secret(name: string): Readonly<Record<string, string>> {
-    const found = this.objects.find(({ kind, metadata }) => kind === "Secret" && metadata.name === name);
+    const { items } = JSON.parse(this.read("objects.json.zst").toString("utf8")) as { items: StoredObject[] };
+    const found = items.find(({ kind, metadata }) => kind === "Secret" && metadata.name === name);
     if (found?.data === undefined) throw new Error(`${this.commit} has no Secret ${name}`);
     const texts = Object.entries(found.data).map(([key, value]) => [
       key,
