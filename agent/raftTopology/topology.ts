@@ -54,7 +54,7 @@ export interface RaftTopologyOptions {
   readonly dataless: boolean;
   readonly store: Pick<AgentStateStore, "durable" | "restored" | "save">;
   readonly mysql: MysqldActionPort & ReplicationDelayControl;
-  readonly peers: Pick<PeerNetwork, "send" | "sendByName" | "recordSender" | "learnAddresses">;
+  readonly peers: Pick<PeerNetwork, "send" | "sendByName" | "probe" | "recordSender" | "learnAddresses">;
   readonly publications: TopologyPublisher;
   readonly drainGraceMs: DrainDelayDependencies["graceMs"];
   readonly clientDrain?: TopologyClientDrain;
@@ -113,6 +113,7 @@ class RaftTopology implements ReplicationTopology {
       peers: {
         send: (to, message) => peers.send(to, message, getMessageCoalescingKey(message)),
         sendByName: (to, message) => peers.sendByName(to, message, getMessageCoalescingKey(message)),
+        probe: (member, timeoutMs) => peers.probe(member, timeoutMs),
       },
       publisher: {
         publishPrimary: (term) => publications.publishPrimary(term),

@@ -94,7 +94,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     this.listener = listener;
   }
 
-  async inspect(): Promise<{ mysqld: "running" | "down"; writable: boolean; unsafeData: boolean }> {
+  async inspect(): ReturnType<MysqldActionPort["inspect"]> {
     const state = await this.server.readProcessState();
     if (state.kind === "initialise") await this.server.kill(); // Left by a dead agent; it starts again.
     if (state.kind === "serve") await this.adoptRunningMysqld();
@@ -108,11 +108,16 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     if (running) this.observer.start();
     // `started` must be the first event the core sees.
     setImmediate(() => this.flush());
-    return { mysqld: running ? "running" : "down", writable, unsafeData: unsafeData && !running };
+    const { canSuspend } = state;
+    return { mysqld: running ? "running" : "down", writable, unsafeData: unsafeData && !running, canSuspend };
   }
 
   beat(untilMs: number): void {
     this.server.supervisor.beat(Math.max(0, untilMs - performance.now()));
+  }
+
+  suspend(): void {
+    this.server.supervisor.suspend(this.server.runningPid);
   }
 
   override async stop(how: { clean: boolean; limitMs?: number }): Promise<void> {
