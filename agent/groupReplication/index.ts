@@ -5,9 +5,9 @@ import { parseGtidSet } from "../../api/mysql/gtid";
 import { bootMysqld, bootMysqldForClone, openFenceSessions, removeDoublewriteFiles } from "../mysqld/boot";
 import { endClonesBlockingApplier } from "../mysqld/blockingClones";
 import { readCloneSample, updateCloneProgress } from "../mysqld/cloneProgress";
-import { closeMysqldToClients } from "../mysqld/gate";
+import { closeMysqldToClients, filterClientSessions, isSessionNotKilled } from "../mysqld/gate";
 import type { ManagedMysqldOptions } from "../mysqld/options";
-import type { MysqlSession } from "../mysqld/session";
+import { killMysqlConnection, type MysqlSession } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { buildSetReadOnlySql, getReplicationAccount, buildSetGlobalSql } from "../mysqld/sql";
 import { isStartupUnfinished, reapplyStartupSettings, resumeMysqldStartup } from "../mysqld/startupSteps";
@@ -15,6 +15,7 @@ import { runUnloggedOnFencedServer } from "../mysqld/unlogged";
 import { MysqldUsageSampler } from "../replication/usageSampler";
 import { ManagedMysqld } from "../replication/managedMysqld";
 import { updateReplicationLag, UNKNOWN_REPLICATION_LAG } from "../replication/lag";
+import { LagCauseDetector } from "../replication/lagCause";
 import { drainPrimary } from "../replication/actions/quiesce";
 import { stopRemoteChannelForSwitchover } from "../replication/actions/remoteCluster";
 import { loadSiteDemotion, readSiteWriterRows, isReadOnlyBySiteRole } from "../site/rows";
@@ -60,6 +61,8 @@ const SWITCHOVER_GRACE_SECONDS = 1;
 const SWITCHOVER_TIMEOUT_MS = 15_000;
 /** This timeout is short because the member must keep reporting to its peers. */
 const LEADER_ROW_TIMEOUT_MS = 500;
+/** The account under which the Group Replication plugin runs its own statements. */
+const PLUGIN_USERNAME = "mysql.session";
 
 export function createGroupMysqld(options: ManagedMysqldOptions): GroupMysqldPort {
   return new GroupMysqld(options);
@@ -73,6 +76,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   private onlineConfig: Readonly<Record<string, string>> = {};
   private autoIncrementOffset: number | undefined;
   private lag = UNKNOWN_REPLICATION_LAG;
+  /** At any other consistency level, the queries could wait for the backlog that they are to explain. */
+  private readonly lagCause = new LagCauseDetector(this.server, [EVENTUAL_CONSISTENCY_SQL]);
   private leaderRow: GroupLeaderRow | undefined;
   private lastSnapshot: MysqldSnapshot = {};
   private readonly counts = new MysqldUsageSampler(this.server);
@@ -89,7 +94,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
         this.resetObservedState();
         this.listener?.exited();
       },
-      onShutdown: () => this.listener?.shutdown(),
+      onShutdown: (limitMs) => this.listener?.shutdown(limitMs),
     });
   }
 
@@ -139,10 +144,11 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async observeGroup(): Promise<GroupObservation> {
-    const observation = parseGroupObservation(
+    const polled = parseGroupObservation(
       await this.server.session("observe").batch(GROUP_STATUS_QUERIES, QUERY_TIMEOUT_MS),
     );
-    this.recordObservation(observation);
+    this.recordObservation(polled);
+    const observation = { ...polled, waitsForLock: this.lagCause.waitsForLock };
     await this.watchClones(observation).catch(() => undefined);
     await this.counts.sampleIfDue().catch(() => undefined); // The next poll tries again.
     if (!observation.isMulti || observation.standing !== "in") return observation;
@@ -378,6 +384,23 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     );
   }
 
+  /**
+   * This does not use offline mode, because a change of primary may be in progress, and closing mysqld during
+   * a change of the group's configuration can remove the member from the group.
+   */
+  async disconnectClients(): Promise<void> {
+    const { server } = this;
+    const run = (sql: string): Promise<unknown> => server.session("drain").query(sql, QUERY_TIMEOUT_MS);
+    await run(EVENTUAL_CONSISTENCY_SQL); // Otherwise KILL itself would wait for the backlog.
+    const sessions = await filterClientSessions(server, await server.processlist("drain", QUERY_TIMEOUT_MS));
+    const clients = sessions.filter((one) => isSessionNotKilled(one) && one.user !== PLUGIN_USERNAME);
+    if (clients.length === 0) return;
+    this.options.log("disconnecting clients so that their locks cannot delay this member's promotion", {
+      sessions: clients.length,
+    });
+    for (const { id } of clients) if (this.epoch === undefined) await killMysqlConnection(run, id);
+  }
+
   async holdClients(): Promise<void> {
     await drainPrimary({ server: this.server, check: () => undefined });
   }
@@ -429,8 +452,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
 
   private recordObservation(observation: GroupObservation): void {
     const { executed, received, readOnly, standing, uuid } = observation;
-    // In a multi-primary group, a member that is not the leader has lag like a replica.
-    const writable = !readOnly && (!observation.isMulti || this.epoch !== undefined);
+    // Until it opens as the leader, even a writable member has lag like a replica.
+    const writable = !readOnly && this.epoch !== undefined;
     this.lag = updateReplicationLag(this.lag, {
       at: performance.now(),
       connected: standing === "in",
@@ -441,6 +464,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     });
     this.server.awaitsLogins = observation.members.some(({ state }) => state !== "ONLINE");
     const { ms, caughtUp } = this.lag;
+    const lagMs = writable ? undefined : ms;
     const { version, purged, offline } = observation;
     this.lastSnapshot = {
       version,
@@ -451,7 +475,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
       offline,
       caughtUp,
       serverUuid: uuid,
-      lagMs: writable ? undefined : ms,
+      lagMs,
+      lagsFor: this.lagCause.getCause(standing === "in" ? lagMs : undefined, 0),
       unwritableTables: this.tableScanner.getTables(this.epoch, observation.isMulti),
       ...this.counts.last,
     };

@@ -16,6 +16,8 @@ export interface GroupObservation extends GroupView {
   readonly isMulti: boolean;
   /** The leader row. It is read only in multi-primary mode, where it determines the leader. */
   readonly named?: GroupLeaderRow;
+  /** The applier has been waiting for a client's lock for several seconds. */
+  readonly waitsForLock?: boolean;
   readonly certifying: number;
   readonly conflicts: number;
   /** MySQL's count of the group's membership changes. */

@@ -10,8 +10,8 @@ import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";
 export interface GroupMysqldListener {
   /** mysqld has exited, for any reason. */
   exited(): void;
-  /** The pod is terminating. */
-  shutdown(): void;
+  /** The pod is terminating, and mysqld will be killed after `limitMs`. */
+  shutdown(limitMs: number): void;
 }
 
 /** The settings under which a member of a multi-primary group accepts clients. */
@@ -73,6 +73,11 @@ export interface GroupMysqldPort extends MemberMysqld {
   serve(writerSettings?: MultiPrimarySettings): Promise<void>;
   /** Disconnects and rejects clients. `tookWrites` means that some writers will still be routed here. */
   close(past?: { readonly tookWrites: boolean }): Promise<void>;
+  /**
+   * Ends the sessions of clients, whose locks may be blocking the applier. It stops if this member opens as
+   * the leader. Unlike the other operations, it may run during any of them.
+   */
+  disconnectClients(): Promise<void>;
   /** Pauses clients at the proxies that support it, and lets their statements finish. Never throws. */
   holdClients(): Promise<void>;
   /**

@@ -10,9 +10,10 @@ import { computeAutoIncrementOffset } from "../group/multiPrimary";
 import type { MultiPrimarySettings } from "../groupReplication/port";
 import type { GroupJoinSettings } from "../groupReplication/sql";
 import { DataDirectoryLostError } from "../mysqld/boot";
-import { findSwitchoverObstacle } from "./member";
+import { shouldDisconnectClients } from "./promotion";
 import type { GroupStateStore, DesiredGroupCluster } from "./stateStore";
 import { buildGroupPeerReport, isGroupModeSettled, isGroupLeader } from "./state";
+import { listSuccessors } from "./switchoverTarget";
 
 const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 } as const;
 /** An election within this time after an announced switchover is reported as a switchover, not a failover. */
@@ -24,6 +25,8 @@ export class GroupActionExecutor {
   private failed = { doing: "", times: 0, until: -Infinity };
   /** Why this member bootstrapped its current group. */
   private bootstrapCause: "bootstrap" | "restart" | undefined;
+  /** When clients were last disconnected for a promotion. It is infinite while that is in progress. */
+  private disconnectedAt = -Infinity;
 
   constructor(private readonly store: GroupStateStore) {}
 
@@ -66,6 +69,19 @@ export class GroupActionExecutor {
         ended(`${doing}: ${getErrorMessage(error)}`);
       },
     );
+  }
+
+  /** This runs beside the current step, which may itself be waiting for the applier. */
+  unblockPromotion(): void {
+    const { mysqld, clock, log } = this.store.ports;
+    if (!shouldDisconnectClients(this.store.state, this.disconnectedAt, clock.now())) return;
+    this.disconnectedAt = Infinity;
+    void mysqld
+      .disconnectClients()
+      .catch((error: unknown) =>
+        log.warn({ error: getErrorMessage(error) }, "failed to disconnect clients before the promotion"),
+      )
+      .finally(() => (this.disconnectedAt = clock.now()));
   }
 
   startMysqld(): void {
@@ -168,10 +184,7 @@ export class GroupActionExecutor {
    */
   async switchOver(to?: string): Promise<void> {
     const { state, ports } = this.store;
-    const next = filterRecentReports(state.others, ports.clock.now())
-      .filter(({ from, standing }) => standing === "in" && (to === undefined || from === to))
-      .filter(({ serverUuid }) => findSwitchoverObstacle(state, serverUuid) === undefined)
-      .sort((a, b) => a.lagMs - b.lagMs)[0];
+    const next = listSuccessors(state, ports.clock.now()).find(({ from }) => to === undefined || from === to);
     if (next?.serverUuid === undefined)
       throw new Error("no other member of the group can become the primary now");
     await this.announceSwitchover();
@@ -266,8 +279,9 @@ export class GroupActionExecutor {
   }
 
   private takeElectionCause(before: number): "bootstrap" | "restart" | "transfer" | "leader-silent" {
-    const { handedOver } = this.store.state;
-    const since = this.store.ports.clock.now() - SWITCHOVER_WINDOW_MS;
+    // The time that it took to apply the backlog does not count.
+    const { handedOver, electedAt = this.store.ports.clock.now() } = this.store.state;
+    const since = electedAt - SWITCHOVER_WINDOW_MS;
     const { bootstrapCause: began } = this;
     this.bootstrapCause = undefined;
     if (began !== undefined) return began;

@@ -2,6 +2,7 @@
  * The main loop of a group member: poll mysqld, persist, report to the peers, decide and execute. The
  * decisions are made in agent/group. The member keeps reporting while an action is running.
  */
+import { getInstanceName } from "../../api/kinds/names";
 import type { GroupMemberReport } from "../../api/wire/group";
 import { decideBootstrapVote, buildBootstrapVote } from "../group/bootstrapVote";
 import { decideGroupAction, hasGroupDissolved } from "../group/decide";
@@ -9,6 +10,7 @@ import { isSameGroup, computeLastGroup } from "../group/lastGroup";
 import type { GroupAction } from "../group/types";
 import { GroupStateStore, type GroupLoopDependencies, type DesiredGroupCluster } from "./stateStore";
 import { GroupActionExecutor } from "./executor";
+import { isAwaitingPromotion } from "./promotion";
 import {
   buildGroupPeerReport,
   isGroupLeader,
@@ -17,6 +19,7 @@ import {
   type GroupMemberState,
   type ReceivedGroupMessage,
 } from "./state";
+import { selectGroupSwitchoverTarget, shouldWaitForSuccessor } from "./switchoverTarget";
 
 /** A poll takes only a millisecond, and writers wait for the next poll after each change of primary. */
 const POLL_INTERVAL_MS = 100;
@@ -24,6 +27,8 @@ const POLL_INTERVAL_MS = 100;
 const REPORT_INTERVAL_MS = 300;
 /** How long a terminating pod waits for the action in progress. */
 const SHUTDOWN_WAIT_MS = 10_000;
+/** How often a terminating leader checks whether another member has caught up. */
+const SUCCESSOR_POLL_INTERVAL_MS = 500;
 
 export class GroupMemberLoop {
   private readonly store: GroupStateStore;
@@ -46,7 +51,7 @@ export class GroupMemberLoop {
   }
 
   /** `onShutdown` is called when the pod is terminating. */
-  async start(onShutdown: () => void): Promise<void> {
+  async start(onShutdown: (limitMs: number) => void): Promise<void> {
     const { mysqld } = this.ports;
     mysqld.listen({ exited: () => this.onExit(), shutdown: onShutdown });
     if (await mysqld.inspect()) await this.adoptRunningMysqld();
@@ -81,9 +86,12 @@ export class GroupMemberLoop {
     this.store.set({ others: [...this.state.others.filter(({ from }) => from !== report.from), heard] });
   }
 
-  /** @throws Error if a switchover is not possible now. */
+  /** `to` is a member ID. @throws Error if a switchover is not possible now. */
   async switchOver(to: string | undefined): Promise<void> {
     await this.executor.waitUntilIdle();
+    // The target may have fallen behind while the clients were being drained.
+    const target = selectGroupSwitchoverTarget(this.state, to && getInstanceName(to), this.ports.clock.now());
+    if ("reason" in target) throw new Error(target.reason);
     await new Promise<void>((resolve, reject) => {
       this.executor.startStep("hand over", () => this.executor.switchOver(to).then(resolve, reject));
     });
@@ -110,9 +118,22 @@ export class GroupMemberLoop {
     else await this.executor.leave();
   }
 
+  /** Keeps a terminating leader open until another member has caught up, or until `hasTime` is false. */
+  async waitForSuccessor(hasTime: () => Promise<boolean>): Promise<void> {
+    const { clock, log, getDesiredState } = this.ports;
+    const shouldWait = (): boolean =>
+      getDesiredState()?.stopped !== true && shouldWaitForSuccessor(this.state, clock.now());
+    while (shouldWait() && (await hasTime())) {
+      if (this.state.awaitsSuccessor !== true) log.info({}, "serving until another member has caught up");
+      this.store.set({ awaitsSuccessor: true });
+      await new Promise<void>((done) => clock.after(SUCCESSOR_POLL_INTERVAL_MS, done));
+    }
+    this.store.set({ awaitsSuccessor: undefined });
+  }
+
   private onExit(): void {
     const gone = { look: undefined, cause: undefined, asks: undefined, admitted: undefined };
-    this.store.set({ mysqld: "down", leadership: "none", ...gone });
+    this.store.set({ mysqld: "down", leadership: "none", electedAt: undefined, ...gone });
   }
 
   private scheduleTick(): void {
@@ -135,6 +156,7 @@ export class GroupMemberLoop {
     const desired = this.ports.getDesiredState();
     if (desired !== undefined) await this.persistState(desired);
     this.sendReportIfDue();
+    this.executor.unblockPromotion();
     if (this.state.doing === "join" && hasGroupDissolved(this.state.others, this.ports.clock.now()))
       await this.ports.mysqld.abortJoin();
     if (this.state.isEnding || desired === undefined || !isIdle || !this.executor.isIdle) return;
@@ -158,13 +180,15 @@ export class GroupMemberLoop {
 
   /** If mysqld does not respond, its state is assumed unchanged. An exit is reported separately. */
   private async pollMysqld(): Promise<void> {
-    const { mysqld } = this.ports;
+    const { mysqld, clock } = this.ports;
     if (this.state.mysqld !== "running") return;
     const look = await mysqld.observeGroup().catch(() => undefined);
     const isOutdated = await mysqld.isPasswordOutdated().catch(() => false);
     if (look === undefined || this.state.mysqld !== "running") return;
-    const { lagMs = 0, accountsDue } = mysqld.snapshot();
-    this.store.set({ look, isOutdated, lagMs });
+    const { lagMs = 0, lagsFor, accountsDue } = mysqld.snapshot();
+    const isElected = isAwaitingPromotion({ ...this.state, look, lagMs }, clock.now());
+    const electedAt = isElected ? (this.state.electedAt ?? clock.now()) : undefined;
+    this.store.set({ look, isOutdated, lagMs, lagsFor, electedAt });
     // This applies only to a sole first member. In a larger group, account changes wait until no member is
     // joining.
     const isReady = this.state.leadership === "open" && accountsDue !== true;

@@ -1,9 +1,7 @@
 /** Derives the topology-independent view of this member from its group state. */
 import { getInstanceName } from "../../api/kinds/names";
 import { filterRecentReports } from "../group/reports";
-import { findPrimaryChangeObstacle } from "../group/switchover";
 import type { MemberSummary, ReadEndpointCandidate } from "../topology/member";
-import type { SwitchoverTargetResult } from "../topology/topology";
 import { isGroupLeader, findGroupLeader, findMemberByServerUuid, type GroupMemberState } from "./state";
 
 /** `desiredMembers` is absent until the controller has sent an intent. */
@@ -80,41 +78,3 @@ export const listGroupReaders = (state: GroupMemberState, now: number): readonly
     follows: standing === "in",
     writes,
   }));
-
-/** In multi-primary mode a switchover only updates the leader row, which MySQL does not restrict. */
-export const findSwitchoverObstacle = (
-  { look }: GroupMemberState,
-  targetUuid: string | undefined,
-): string | undefined =>
-  look?.isMulti === false ? findPrimaryChangeObstacle(look.members, targetUuid) : undefined;
-
-/** After a switchover, writers wait until the target has applied its backlog. */
-const MAX_TARGET_LAG_MS = 10_000;
-
-/** Selects the requested member, or by default the member with the least lag. */
-export function selectGroupSwitchoverTarget(
-  state: GroupMemberState,
-  to: string | undefined,
-  now: number,
-): SwitchoverTargetResult {
-  const self = getInstanceName(state.durable.memberId);
-  if (!isGroupLeader(state)) return { reason: `${self} is not the primary` };
-  if (to === self) return { reason: `${self} is already the primary` };
-  const eligible = filterRecentReports(state.others, now)
-    .filter(({ standing, lagMs }) => standing === "in" && lagMs <= MAX_TARGET_LAG_MS)
-    .sort((a, b) => a.lagMs - b.lagMs)
-    .map(({ from, serverUuid }) => ({
-      name: getInstanceName(from),
-      obstacle: findSwitchoverObstacle(state, serverUuid),
-    }))
-    .filter(({ name }) => to === undefined || name === to);
-  const found = eligible.find(({ obstacle }) => obstacle === undefined) ?? eligible[0];
-  if (found) return found.obstacle === undefined ? { to: found.name } : { reason: found.obstacle };
-  const limit = `${MAX_TARGET_LAG_MS / 1_000} s`;
-  return {
-    reason:
-      to === undefined
-        ? `no other member is online in the group with at most ${limit} of lag`
-        : `${to} is not online in the group, or has more than ${limit} of lag`,
-  };
-}

@@ -102,10 +102,19 @@ const buildPeerStatus = ({ from, at, standing, lagMs }: ReceivedGroupMessage, no
 /** Describes what the member is doing or waiting for. */
 export function describeGroupPhase(state: GroupMemberState): string {
   const { doing, failure, isEnding, mysqld, startError } = state;
+  if (state.awaitsSuccessor) return "the pod is terminating; serving until another member has caught up";
   if (isEnding) return "leaving the group and shutting down";
   if (mysqld !== "running") return startError === undefined ? "starting mysqld" : `${startError}; retrying`;
   if (failure !== undefined) return `${describeMembership(state)}; retrying a failed step: ${failure}`;
+  const lag = describeLag(state);
+  if (state.electedAt !== undefined && lag !== "")
+    return `elected by the group; applying its backlog before it accepts writes${lag}`;
   return STEP_DESCRIPTIONS[doing ?? ""] ?? describeMembership(state);
+}
+
+function describeLag({ lagMs, lagsFor }: GroupMemberState): string {
+  if (lagMs < 1_000) return "";
+  return `, ${(lagMs / 1_000).toFixed(1)} s behind${lagsFor === undefined ? "" : `; ${lagsFor}`}`;
 }
 
 const STEP_DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -124,10 +133,9 @@ function describeMembership(state: GroupMemberState): string {
   if (leadership === "open") return `primary in term ${durable.term}, open for writes`;
   const primary = findGroupLeader(state);
   if (look?.standing === "in" && primary !== undefined) {
-    const lag = state.lagMs < 1_000 ? "" : `, ${(state.lagMs / 1_000).toFixed(1)} s behind`;
     const offline = look.offline ? "; will be ready once writers are no longer routed here" : "";
     const writes = acceptsClientWrites(state) ? ", accepting writes" : "";
-    return `in the group with primary ${getInstanceName(primary)}${writes}${lag}${offline}`;
+    return `in the group with primary ${getInstanceName(primary)}${writes}${describeLag(state)}${offline}`;
   }
   return order.do === "ask" ? "requesting votes to bootstrap the group" : "in a group without a primary";
 }

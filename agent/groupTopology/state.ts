@@ -21,6 +21,8 @@ export interface GroupMemberState {
   readonly others: readonly ReceivedGroupMessage[];
   /** When and in which term a primary last announced a switchover. */
   readonly handedOver?: { readonly term: number; readonly at: number };
+  /** When this member learnt that it is to become the leader. Absent once it has claimed the role. */
+  readonly electedAt?: number;
   readonly asks?: GroupBootstrapRequest;
   readonly order: GroupAction;
   /** The step that is in progress. */
@@ -33,9 +35,13 @@ export interface GroupMemberState {
   /** The settings with which clients were last accepted. Absent if this agent has not accepted any yet. */
   readonly admitted?: { readonly terms: MultiPrimarySettings | undefined };
   readonly isEnding: boolean;
+  /** The pod is terminating, but the leader keeps serving until another member has caught up. */
+  readonly awaitsSuccessor?: boolean;
   readonly isOutdated?: boolean;
   readonly isBusy?: boolean;
   readonly lagMs: number;
+  /** The cause of the lag, as text that follows the member's name. */
+  readonly lagsFor?: string;
   readonly address: string;
 }
 
@@ -146,6 +152,7 @@ export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport
       (leadership === "ending" && (doing === "hand over" || doing === "leave" || isEnding)) || undefined,
     serving: standing === "in" && look?.offline === false && !isEnding,
     lagMs: state.lagMs,
+    waitsForLock: look?.waitsForLock === true || undefined,
     address: state.address,
   };
 }

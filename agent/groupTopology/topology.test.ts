@@ -324,3 +324,109 @@ test("a group keeps a single primary for as long as it replicates from another s
   site.phase = "writes";
   await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
 });
+
+/** Returns the primary and the two secondaries of a healthy group. */
+async function startHealthyGroup(): Promise<FakeGroupMember[]> {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  return members;
+}
+
+async function setLag(
+  primary: FakeGroupMember,
+  members: readonly FakeGroupMember[],
+  lag: { readonly lagMs: number; readonly isLocked?: boolean },
+): Promise<void> {
+  for (const member of members) Object.assign(member, lag);
+  const isKnown = ({ name }: FakeGroupMember): boolean =>
+    primary.topology.readers().some(({ instance, lagMs }) => instance === name && lagMs === lag.lagMs);
+  await waitUntil("the primary to know the lag", () => members.every(isKnown));
+}
+
+const waitForGroupTime = (member: FakeGroupMember, ms: number): Promise<void> =>
+  new Promise((done) => createFakeMemberClock(member).after(ms, done));
+
+test("after a crash, only the elected member disconnects the reader that blocks its applier", async () => {
+  const [first, second, third] = await startHealthyGroup();
+  await setLag(first, [second, third], { lagMs: 6_000, isLocked: true });
+  expect(second.topology.report().phase).toBe(
+    "in the group with primary shop-0, 6.0 s behind; is waiting for a lock",
+  );
+  first.die();
+  await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
+  expect([second.disconnections, third.disconnections]).toEqual([1, 0]);
+});
+
+test("a member that has caught up is promoted without disconnecting its readers", async () => {
+  const [first, second] = await startHealthyGroup();
+  first.topology.transfer({ to: "shop-1", reason: "requested by a test" });
+  await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
+  expect(second.disconnections).toBe(0);
+});
+
+test("a switchover to a lagging member is refused with the reason", async () => {
+  const [first, second, third] = await startHealthyGroup();
+  await setLag(first, [second], { lagMs: 2_500 });
+  expect(first.topology.selectSwitchoverTarget("shop-1")).toEqual({
+    reason:
+      "shop-1 has 2.5 s of replication lag, and writes would be blocked for as long (the limit is 2.0 s)",
+  });
+  expect(first.topology.selectSwitchoverTarget()).toEqual({ to: "shop-2" });
+  expect(first.topology.selectSwitchoverTarget("shop-7")).toEqual({
+    reason: "shop-7 is not online in the group",
+  });
+  await setLag(first, [third], { lagMs: 4_000 });
+  expect(first.topology.selectSwitchoverTarget()).toEqual({
+    reason: expect.stringMatching(/^shop-1 has 2.5 s .*; shop-2 has 4.0 s /) as string,
+  });
+});
+
+test("a switchover is recorded as one even if the new primary needs a long time for its backlog", async () => {
+  const [first, second, third] = await startHealthyGroup();
+  await setLag(first, [second, third], { lagMs: 30_000 });
+  first.topology.close();
+  await waitUntil("shop-1 is applying its backlog", () => second.disconnections > 0);
+  expect(second.topology.report().phase).toBe(
+    "elected by the group; applying its backlog before it accepts writes, 30.0 s behind",
+  );
+  await waitForGroupTime(second, 20_000);
+  second.lagMs = 0;
+  await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
+  expect(second.topology.history().lastFailover?.reason).toBe("transfer");
+});
+
+test("a terminating primary keeps serving until a secondary has caught up, and switches over to it", async () => {
+  const [first, second, third] = await startHealthyGroup();
+  await setLag(first, [second, third], { lagMs: 30_000 });
+  first.terminate(3_600_000);
+  await waitForGroupTime(second, 5_000);
+  expect(first.topology.member().leadership).toBe("open");
+  expect(first.topology.report().phase).toMatch(/serving until another member has caught up/);
+  third.lagMs = 0;
+  await waitUntil("shop-2 is the leader", () => third.topology.canCommit());
+  expect(third.topology.history().lastFailover?.reason).toBe("transfer");
+});
+
+test.each([
+  { name: "it needs the rest of its grace period to shut down", limitMs: 63_000, isLocked: false },
+  { name: "a client's lock prevents them from catching up", limitMs: 3_600_000, isLocked: true },
+])("a terminating primary stops waiting for its secondaries if $name", async ({ limitMs, isLocked }) => {
+  const [first, ...others] = await startHealthyGroup();
+  await setLag(first, others, { lagMs: 30_000, isLocked });
+  first.terminate(limitMs);
+  await waitUntil("the agent has exited", () => first.isGone);
+});
+
+test("in multi-primary mode, a member whose backlog contains the row that names it disconnects its clients", async () => {
+  const members = await startHealthyGroup();
+  const [first, second, third] = members;
+  intent = { ...intent, initialised: true, writers: "all" };
+  await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
+  const { named } = first.group;
+  const { observeGroup } = second.port as GroupMysqldPort;
+  second.port.observeGroup = async () => ({ ...(await observeGroup()), ...(second.isLocked && { named }) });
+  await setLag(first, [second], { lagMs: 1_500, isLocked: true });
+  first.topology.transfer({ to: "shop-1", reason: "requested by a test" });
+  await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
+  expect([second.disconnections, third.disconnections]).toEqual([1, 0]);
+});

@@ -37,10 +37,10 @@ import {
   summariseGroupMember,
   listGroupReaders,
   isGroupSecondaryReadable,
-  selectGroupSwitchoverTarget,
 } from "./member";
 import { buildGroupStatusReport } from "./report";
 import { isGroupLeader, type GroupMemberState } from "./state";
+import { selectGroupSwitchoverTarget } from "./switchoverTarget";
 import { deriveDesiredGroupCluster } from "./desiredState";
 
 export interface GroupTopologyOptions {
@@ -50,6 +50,8 @@ export interface GroupTopologyOptions {
   readonly peers: Pick<PeerNetwork, "sendByName" | "recordSender">;
   readonly publications: TopologyPublisher;
   readonly clientDrain?: TopologyClientDrain;
+  /** Returns the grace period of a terminating pod, as in EndpointPublishTarget. By default it is unlimited. */
+  readonly deletionGraceMs?: () => Promise<number | undefined>;
   readonly traffic: TopologyMetricsRecorder;
   readonly intent: () => ClusterIntent | undefined;
   /** Returns the `host:port` of an instance's mysqld. */
@@ -67,6 +69,8 @@ export interface GroupTopologyOptions {
 
 /** An older poll of mysqld says nothing about its current state. */
 const MAX_OBSERVATION_AGE_MS = 3_000;
+/** The part of the grace period that is kept for draining clients, switching over and stopping mysqld. */
+const SHUTDOWN_RESERVE_MS = 60_000;
 
 export const createGroupTopology = (options: GroupTopologyOptions): ReplicationTopology =>
   new GroupTopology(options);
@@ -98,11 +102,17 @@ class GroupTopology implements ReplicationTopology {
   }
 
   start(): Promise<void> {
-    return this.loop.start(() => this.shutDown(() => this.drainTerminatingMember()));
+    return this.loop.start((limitMs) => this.shutDown(() => this.drainTerminatingMember(limitMs)));
   }
 
-  private async drainTerminatingMember(): Promise<void> {
-    const { clientDrain, intent } = this.options;
+  private async drainTerminatingMember(limitMs: number): Promise<void> {
+    const { clientDrain, intent, clock, deletionGraceMs } = this.options;
+    const startedAt = clock.now();
+    // A second deletion can shorten the grace period. An unknown one counts as too short.
+    await this.loop.waitForSuccessor(async () => {
+      const graceMs = deletionGraceMs ? ((await deletionGraceMs()) ?? 0) : Infinity;
+      return clock.now() - startedAt + SHUTDOWN_RESERVE_MS < Math.min(limitMs, graceMs);
+    });
     if (!this.member().mayWrite) await clientDrain?.replica.beforeStop();
     else if (intent()?.drainDelayMs !== 0) await clientDrain?.switchover.beforeStop();
   }
@@ -194,7 +204,7 @@ class GroupTopology implements ReplicationTopology {
     const schedule = (): void => void clock.after(publications.busyMs(), begin);
     if (to === undefined || clientDrain === undefined || this.member().leadership !== "open")
       return schedule();
-    // The group promotes a member without disconnecting its readers.
+    // A member that has caught up is promoted without disconnecting its readers.
     void clientDrain.switchover.run().then((isPrimary) => isPrimary && schedule());
   }
 

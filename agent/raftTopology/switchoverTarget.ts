@@ -49,7 +49,11 @@ function findTargetBlocker(state: RaftState, name: string, now: number): string 
     return `${name} has not responded for ${formatSeconds(silentMs)}`;
   if (peer.receiving !== term) return `${name} is not replicating from the primary yet`;
   if (peer.abstain) return `${name} cannot be elected until it has caught up`;
-  const lagMs = peer.health?.lagMs ?? 0;
+  return findLagBlocker(name, peer.health?.lagMs ?? 0);
+}
+
+/** Explains why the instance has too much lag to take over. The limit is the same in every topology. */
+export function findLagBlocker(name: string, lagMs: number): string | undefined {
   if (lagMs > MAX_SWITCHOVER_LAG_MS)
     return `${name} has ${Number.isFinite(lagMs) ? formatSeconds(lagMs) : "an unknown amount"} of replication lag, and writes would be blocked for as long (the limit is ${formatSeconds(MAX_SWITCHOVER_LAG_MS)})`;
   return undefined;

@@ -51,15 +51,18 @@ const NO_KEY = `SELECT CONCAT_WS('.', g.object_schema, g.object_name) name FROM 
 export const LAG_CAUSE_QUERIES = [TABLE_LOCK, ROW_LOCK, NO_KEY] as const;
 
 /** Returns text that follows the member's name, or undefined if no cause was found. */
-export function describeLagCause([table, rows, noKey]: readonly (readonly SqlRow[])[]): string | undefined {
-  const lock = table?.[0] ?? rows?.[0];
+export function describeLagCause(results: readonly (readonly SqlRow[])[]): string | undefined {
+  const lock = findLock(results);
   if (lock) return describeLockWait(lock);
-  const [found] = noKey ?? [];
+  const found = results[2]?.[0];
   return (
     found &&
     `is scanning table ${String(found["name"])} to apply row changes, because the table has no primary key`
   );
 }
+
+const findLock = ([table, rows]: readonly (readonly SqlRow[])[]): SqlRow | undefined =>
+  table?.[0] ?? rows?.[0];
 
 function describeLockWait({ name, type, id, user, since }: SqlRow): string {
   const what = { TABLE: `a lock on table ${String(name)}`, ROWS: `row locks in ${String(name)}` }[
@@ -78,8 +81,18 @@ export class LagCauseDetector {
   private checkedAt = -Infinity;
   private busy = false;
   private cause: string | undefined;
+  private foundLock = false;
 
-  constructor(private readonly server: MysqldServer) {}
+  /** `sessionSetup` is run before the queries, in the same session. */
+  constructor(
+    private readonly server: MysqldServer,
+    private readonly sessionSetup: readonly string[] = [],
+  ) {}
+
+  /** Whether the last cause is a client's lock, which a promotion would end. */
+  get waitsForLock(): boolean {
+    return this.cause !== undefined && this.foundLock;
+  }
 
   /**
    * Returns the last cause found and refreshes it in the background. `lagMs` is undefined on a primary, and
@@ -101,9 +114,11 @@ export class LagCauseDetector {
 
   private async check(): Promise<void> {
     try {
-      this.cause = describeLagCause(
-        await this.server.session("look").batch(LAG_CAUSE_QUERIES, QUERY_TIMEOUT_MS),
-      );
+      const statements = [...this.sessionSetup, ...LAG_CAUSE_QUERIES];
+      const answers = await this.server.session("look").batch(statements, QUERY_TIMEOUT_MS);
+      const results = answers.slice(this.sessionSetup.length);
+      this.cause = describeLagCause(results);
+      this.foundLock = findLock(results) !== undefined;
     } catch (error) {
       this.server.options.log("failed to determine the cause of the replication lag", {
         error: getErrorMessage(error),

@@ -62,6 +62,8 @@ export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   /** The member can serve reads. */
   serving: booleanSchema,
   lagMs: numberSchema,
+  /** The member lags because its applier is waiting for a client's lock. */
+  waitsForLock: trueOrAbsentSchema,
   /** The pod's IP address. */
   address: stringSchema,
 });

@@ -44,6 +44,11 @@ export class FakeGroupMember {
   isUp = false;
   isGone = false;
   isOutdated = false;
+  lagMs = 0;
+  /** A client's lock blocks the applier, and so causes the lag, until that client is disconnected. */
+  isLocked = false;
+  /** How often the agent has disconnected the clients for a promotion. */
+  disconnections = 0;
   topology!: ReplicationTopology;
   private listener: GroupMysqldListener | undefined;
 
@@ -84,6 +89,11 @@ export class FakeGroupMember {
     this.listener?.exited();
   }
 
+  /** Simulates the deletion of the pod. */
+  terminate(limitMs: number): void {
+    this.listener?.shutdown(limitMs);
+  }
+
   /** Simulates mysqld freezing and being expelled. It then keeps reporting its stale state. */
   freeze(): void {
     const look = this.observe();
@@ -111,6 +121,7 @@ export class FakeGroupMember {
       members: listed,
       ...(isMulti ? { named } : primary && { primary }),
       isMulti,
+      waitsForLock: this.isLocked,
       certifying: 0,
       conflicts: 0,
       viewNumber: this.group.view,
@@ -148,11 +159,12 @@ export class FakeGroupMember {
         ? this.enter(copies ? "copy" : "join")
         : Promise.reject(new Error("another mode")),
     leave: () => Promise.resolve(this.leave()),
-    claimLeadership: (holder, above, seen = this.group.named) => {
-      if (seen.epoch !== this.group.named.epoch) return Promise.reject(new Error("a conflict"));
+    claimLeadership: async (holder, above, seen = this.group.named) => {
+      while (this.lagMs > 0) await new Promise<void>((done) => createFakeMemberClock(this).after(100, done));
+      if (seen.epoch !== this.group.named.epoch) throw new Error("a conflict");
       this.group.rows += 1;
       this.group.named = { epoch: Math.max(above, seen.epoch) + 1, holder };
-      return Promise.resolve(this.group.named.epoch);
+      return this.group.named.epoch;
     },
     open: (_, terms) => this.admit(terms),
     reopen: (terms) => this.admit(terms),
@@ -167,6 +179,11 @@ export class FakeGroupMember {
     },
     close: () => Promise.resolve(this.group.isSwitching ? this.leave() : void (this.offline = true)),
     setConsistency: () => undefined,
+    disconnectClients: () => {
+      this.disconnections += 1;
+      if (this.isLocked) Object.assign(this, { isLocked: false, lagMs: 0 });
+      return Promise.resolve();
+    },
     holdClients: () => Promise.resolve(),
     isPasswordOutdated: () => Promise.resolve(this.isOutdated),
     switchPrimary: (uuid) => {
@@ -174,6 +191,10 @@ export class FakeGroupMember {
       members.sort((a, b) => Number(uuid.endsWith(b.name)) - Number(uuid.endsWith(a.name)));
       return Promise.resolve();
     },
-    snapshot: () => ({ lagMs: 0, caughtUp: true }),
+    snapshot: () => ({
+      lagMs: this.lagMs,
+      lagsFor: this.isLocked ? "is waiting for a lock" : undefined,
+      caughtUp: true,
+    }),
   };
 }

@@ -1,0 +1,115 @@
+/** Tests changes of a group's primary while an idle transaction blocks the applier of each secondary. */
+import { expect, onTestFinished } from "vitest";
+import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
+import { waitUntil } from "../../../kit/waits";
+import { startGroupCluster, testInNamespace } from "../../groupCluster";
+
+const POLL = { timeout: 30_000, interval: 250 };
+
+async function runAsApplication(instance: LoopbackInstance, sql: string): Promise<void> {
+  const connection = await instance.connect();
+  await connection.query(sql).finally(() => connection.destroy());
+}
+
+/** A session that has read the table and keeps its transaction open. */
+interface IdleReader {
+  readonly instance: LoopbackInstance;
+  readonly id: number;
+  isConnected(): Promise<boolean>;
+  close(): void;
+}
+
+async function openIdleReader(instance: LoopbackInstance): Promise<IdleReader> {
+  const connection = await instance.connect();
+  connection.on("error", () => undefined);
+  onTestFinished(() => connection.destroy());
+  await connection.query("BEGIN");
+  await connection.query("SELECT COUNT(*) FROM k");
+  const isConnected = (): Promise<boolean> =>
+    connection.ping().then(
+      () => true,
+      () => false,
+    );
+  return { instance, id: connection.threadId, isConnected, close: () => connection.destroy() };
+}
+
+/** Waits until all members are ready and have applied everything. */
+async function waitForCurrentMembers(cluster: LoopbackCluster): Promise<LoopbackInstance> {
+  const primary = await cluster.waitForPrimary({ limitMs: 120_000 });
+  await waitUntil("all members to catch up", async () => {
+    const all = await Promise.all(cluster.instances.map((one) => one.status()));
+    return all.every(({ executed }) => executed === all[0]?.executed);
+  });
+  return primary;
+}
+
+/** Returns when the status of each secondary names the reader that keeps it from adding `column`. */
+async function blockSecondaries(cluster: LoopbackCluster, column: string) {
+  const primary = await waitForCurrentMembers(cluster);
+  const readers = await Promise.all(cluster.instances.filter((one) => one !== primary).map(openIdleReader));
+  await runAsApplication(primary, `ALTER TABLE k ADD ${column} INT`);
+  for (const { instance, id } of readers) {
+    const cause = `is waiting for a lock on table app.k held by connection ${id} (user app`;
+    await expect.poll(async () => (await instance.status()).phase, POLL).toContain(cause);
+    expect((await instance.status()).lagsFor).toContain(cause);
+  }
+  return { primary, readers, term: (await primary.status()).term };
+}
+
+/** Expects a new primary that has disconnected its own reader only, and then closes the other reader. */
+async function expectPromotion(
+  cluster: LoopbackCluster,
+  { readers, term }: { readonly readers: readonly IdleReader[]; readonly term: number },
+  reason: string,
+): Promise<LoopbackInstance> {
+  const next = await cluster.waitForPrimary({ above: term, ready: 1 });
+  await runAsApplication(next, "INSERT INTO k () VALUES ()");
+  expect((await next.status()).lastFailover).toMatchObject({ reason });
+  for (const reader of readers) {
+    expect(await reader.isConnected(), reader.instance.name).toBe(reader.instance !== next);
+    reader.close();
+  }
+  return next;
+}
+
+const requestSwitchover = (primary: LoopbackInstance, to?: string) =>
+  primary.requestAgent("POST", "/v1/transfer", { reason: "a test", to });
+
+async function startClusterWithTable(): Promise<LoopbackCluster> {
+  const { cluster, primary } = await startGroupCluster();
+  await runAsApplication(primary, "CREATE TABLE k (id INT AUTO_INCREMENT PRIMARY KEY)");
+  return cluster;
+}
+
+testInNamespace("idle readers delay neither a crash failover nor a switchover of a group", async () => {
+  const cluster = await startClusterWithTable();
+  const crashed = await blockSecondaries(cluster, "a");
+  process.kill(await crashed.primary.mysqldPid(), "SIGKILL");
+  await expectPromotion(cluster, crashed, "leader-silent");
+
+  const deleted = await blockSecondaries(cluster, "b");
+  for (const to of [undefined, deleted.readers[0]?.instance.name])
+    expect((await requestSwitchover(deleted.primary, to)).body).toMatch(/has [\d.]+ s of replication lag/);
+  await runAsApplication(deleted.primary, "INSERT INTO k () VALUES ()");
+  const terminated = deleted.primary.terminate();
+  await expectPromotion(cluster, deleted, "transfer");
+  await terminated;
+});
+
+testInNamespace("idle readers do not delay a change of leader in a multi-primary group", async () => {
+  const cluster = await startClusterWithTable();
+  await cluster.putIntent({ writers: "all" });
+  // Each member disconnects its clients once after the change of mode.
+  for (const one of cluster.instances)
+    await waitUntil(`${one.name} to accept writes`, async () => {
+      const [row] = await one.sql("SELECT @@auto_increment_increment step, @@offline_mode offline");
+      return row?.["step"] === 9 && row["offline"] === 0 && (await one.status()).group?.writers.length === 3;
+    });
+  const deleted = await blockSecondaries(cluster, "a");
+  expect((await requestSwitchover(deleted.primary)).body).toMatch(/has [\d.]+ s of replication lag/);
+  const terminated = deleted.primary.terminate();
+  const next = await cluster.waitForPrimary({ above: deleted.term, ready: 1 });
+  await runAsApplication(next, "INSERT INTO k (a) VALUES (1)");
+  expect((await next.status()).lastFailover).toMatchObject({ reason: "transfer" });
+  await terminated;
+});
