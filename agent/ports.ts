@@ -3,6 +3,7 @@
  * tests use fakes.
  */
 import { createCpuStarvationDetector } from "./cpuStarvation";
+import type { HandshakeResult } from "./peers/handshake";
 import { readRunQueueMs } from "./stalls";
 import type {
   DurableRaftState,
@@ -33,6 +34,8 @@ export interface PeerMessagingPort {
   send(to: MemberId, message: RaftMessage): void;
   /** Like `send`, for a member whose ID is not known yet. */
   sendByName(instance: string, message: RaftMessage): void;
+  /** Tries a TCP handshake with the member's agent port. Never rejects. */
+  probe(member: MemberId, timeoutMs: number): Promise<HandshakeResult>;
 }
 
 export interface RaftPublisherPort extends Omit<TopologyPublisher, "announce"> {

@@ -207,6 +207,10 @@ class RaftEventLoop implements RaftRunner {
         return this.startMysqldAction(action.term, action.verb);
       case "lease":
         return void mysql.beat(action.until);
+      case "suspend":
+        return this.suspendMysqld();
+      case "probeVoters":
+        return void this.probeVoters(action);
       case "watchdog":
         return this.setWatchdog(action.armed);
       case "publish":
@@ -221,6 +225,24 @@ class RaftEventLoop implements RaftRunner {
       case "exit":
         return this.exit(action.clean);
     }
+  }
+
+  private suspendMysqld(): undefined {
+    this.ports.log.warn({}, "the lease has expired; suspending mysqld until a majority of voters responds");
+    this.ports.mysql.suspend();
+    return undefined;
+  }
+
+  private async probeVoters({
+    voters,
+    timeoutMs,
+    silentSince,
+  }: Extract<RaftAction, { do: "probeVoters" }>): Promise<void> {
+    const results = await Promise.all(voters.map((id) => this.ports.peers.probe(id, timeoutMs)));
+    const listening = voters.filter((_, index) => results[index] === "listening");
+    const refusing = voters.filter((_, index) => results[index] === "refusing");
+    this.ports.log.info({ listening, refusing }, "probed the voters because a heartbeat was late");
+    this.post({ type: "votersProbed", silentSince, listening, refusing });
   }
 
   /** The loop keeps running so that the member responds to its leader while mysqld stops. */

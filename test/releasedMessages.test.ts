@@ -27,8 +27,17 @@ import { arbitraryMessage } from "./released/messages/arbitrary";
 type Schema = Parameters<typeof parseWireMessage>[0];
 type Check = (body: unknown, more?: unknown) => unknown;
 
-/** Agents before 0.4.0 reject keep-alive messages, which only costs them the tolerance for slow disks. */
-const { keepAlive: _request, keepAliveReply: _reply, ...RELEASED_RAFT_SCHEMAS } = RAFT_MESSAGE_SCHEMAS;
+/**
+ * Agents before 0.4.0 reject keep-alive messages, which only costs them the tolerance for slow disks. A leader
+ * query goes only to a leader that reports `canSuspend`, and its reply only to the member that asked.
+ */
+const {
+  keepAlive: _request,
+  keepAliveReply: _reply,
+  leaderQuery: _query,
+  notLeader: _answer,
+  ...RELEASED_RAFT_SCHEMAS
+} = RAFT_MESSAGE_SCHEMAS;
 
 const FOLDER = join(__dirname, "released/messages/testdata");
 const recorded = (commit: string) =>

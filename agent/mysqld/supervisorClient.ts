@@ -2,6 +2,7 @@
  * The agent's side of the supervisor's socket. Without this connection the agent can no longer fence mysqld.
  */
 import { createConnection, type Socket } from "node:net";
+import { STALL_TOLERANCE_MS } from "../raft/timing";
 import {
   createLineSplitter,
   type MysqldExit,
@@ -64,14 +65,31 @@ export class SupervisorClient {
     });
   }
 
-  /** Renews the watchdog's lease. Infinity suspends the watchdog until the next finite lease. */
+  /** Renews the watchdog's lease. Infinity disables the watchdog until the next finite lease. */
   beat(forMs: number): void {
-    const renewal = { do: "beat", forMs: Math.min(forMs, UNLIMITED_LEASE_MS) } as const;
+    const renewal = {
+      do: "beat",
+      forMs: Math.min(forMs, UNLIMITED_LEASE_MS),
+      suspendMs: STALL_TOLERANCE_MS,
+    } as const;
     // The supervisor shortens a lease only by disarming. A single write keeps the agent from exiting halfway.
     if (this.hasUnlimitedLease && forMs < Infinity)
       this.write({ do: "arm", armed: false, id: 0 }, renewal, { do: "arm", armed: true, id: 0 });
     else this.write(renewal);
     this.hasUnlimitedLease = forMs === Infinity;
+  }
+
+  /**
+   * Suspends mysqld until the next lease. The agent sends the signal itself too, so that I7 does not depend on
+   * the supervisor alone getting a CPU in time.
+   */
+  suspend(pid: number | undefined): void {
+    try {
+      if (pid !== undefined) process.kill(pid, "SIGSTOP");
+    } catch {
+      // mysqld has exited, which the supervisor reports.
+    }
+    this.write({ do: "suspend" });
   }
 
   close(): void {

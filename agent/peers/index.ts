@@ -6,6 +6,7 @@ import type { PeerMessageSender, PeerMessageRejection } from "../topology/topolo
 import type { HttpsResponse } from "../../lib/httpRequest";
 import type { HttpsRequestOptions } from "../httpsClient";
 import { parsePeerSourceAddress } from "./addressCache";
+import { probePeer, type HandshakeResult } from "./handshake";
 import { isOperatorManagedCa } from "./identity";
 import { PeerConnection, type LocalAgentCallbacks, type PeerConnectionOptions } from "./peer";
 import { MemberAddresses } from "./memberAddresses";
@@ -28,6 +29,8 @@ export interface PeerNetwork {
   send(to: MemberId, message: object, kind?: string): void;
   /** Like `send`, for a member whose ID is not known yet. */
   sendByName(instance: string, message: object, kind?: string): void;
+  /** Tries a TCP handshake with the member's agent port. Never rejects. */
+  probe(member: MemberId, timeoutMs: number): Promise<HandshakeResult>;
   /** Sends a request to a peer's agent. @throws Error if the peer cannot be reached in time. */
   request(instance: string, options: HttpsRequestOptions): Promise<HttpsResponse>;
   /**
@@ -95,6 +98,12 @@ class PeerSet implements PeerNetwork {
   sendByName(instance: string, message: object, kind?: string): void {
     if (instance === this.options.self) return;
     this.getOrCreatePeer(instance).send({ kind, body: JSON.stringify(message) });
+  }
+
+  async probe(member: MemberId, timeoutMs: number): Promise<HandshakeResult> {
+    const { addresses, hostOf, port } = this.options;
+    const address = addresses.get(hostOf(getInstanceName(member)));
+    return address === undefined ? "unreachable" : probePeer(address, port, timeoutMs);
   }
 
   request(instance: string, request: HttpsRequestOptions): Promise<HttpsResponse> {

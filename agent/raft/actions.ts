@@ -15,12 +15,18 @@ export interface RaftStepInput {
   readonly isCpuStarved?: boolean;
 }
 
+export interface ObservedGtidSets {
+  readonly received: GtidText;
+  /** A hint for choosing the member that can open first. If it is absent, nothing counts as executed. */
+  readonly executed?: GtidText;
+}
+
 /** The results of mysqld actions. `term` is the term that the action was started with. */
 export type MysqldActionEvent =
   /** mysqld is running with super_read_only and offline_mode on, and replication has not been started. */
-  | { readonly type: "mysqldReady"; readonly received: GtidText; readonly serverUuid: string }
+  | ({ readonly type: "mysqldReady"; readonly serverUuid: string } & ObservedGtidSets)
   /** The receiver has stopped or was not running. `received` (retrieved ∪ executed) was read afterwards. */
-  | { readonly type: "receiverStopped"; readonly term: RaftTerm; readonly received: GtidText }
+  | ({ readonly type: "receiverStopped"; readonly term: RaftTerm } & ObservedGtidSets)
   /** The current received set, read without stopping the receiver. */
   | { readonly type: "receivedRead"; readonly term: RaftTerm; readonly received: GtidText }
   /**
@@ -117,6 +123,8 @@ export type RaftEvent =
       readonly mysqld: "running" | "down";
       readonly writable: boolean;
       readonly unsafeData: boolean;
+      /** The supervisor can suspend mysqld, which supervisors before 0.5.0 cannot. Defaults to false. */
+      readonly canSuspend?: boolean;
     }
   | { readonly type: "timer" }
   | { readonly type: "message"; readonly message: RaftMessage }
@@ -176,7 +184,16 @@ export type RaftEvent =
    */
   | { readonly type: "receiverLost"; readonly term: RaftTerm; readonly purged: boolean }
   /** A periodic poll of the local mysqld. The values are hints, and safety never depends on them. */
-  | { readonly type: "observed"; readonly received: GtidText; readonly health: FollowerHealth }
+  | ({ readonly type: "observed"; readonly health: FollowerHealth } & ObservedGtidSets)
+  /** The result of `probeVoters`. A voter in neither list did not respond in time. */
+  | {
+      readonly type: "votersProbed";
+      readonly silentSince: number;
+      /** The voters whose agent port accepted a connection. */
+      readonly listening: readonly MemberId[];
+      /** The voters whose machine responded, but with no sign of a running agent. */
+      readonly refusing: readonly MemberId[];
+    }
   /** An operation or policy requires the replica to be rebuilt, even if it is quarantined. */
   | { readonly type: "rebuild" };
 
@@ -294,9 +311,19 @@ export type RaftAction =
   | { readonly do: "verb"; readonly term: RaftTerm; readonly verb: MysqldAction }
   /**
    * Tells the supervisor the monotonic time at which the lease expires. Used only while mysqld may be
-   * writable. Infinity suspends the watchdog until the next finite value.
+   * writable. Infinity disables the watchdog until the next finite value. A time in the future resumes a
+   * suspended mysqld.
    */
   | { readonly do: "lease"; readonly until: number }
+  /** Suspends mysqld because the lease has expired. Only `lease` resumes it; `fence` kills it. */
+  | { readonly do: "suspend" }
+  /** Opens a TCP connection to each voter's agent port. The result is `votersProbed`, with `silentSince`. */
+  | {
+      readonly do: "probeVoters";
+      readonly voters: readonly MemberId[];
+      readonly timeoutMs: number;
+      readonly silentSince: number;
+    }
   /**
    * Arms the supervisor's watchdog when mysqld may become writable, and disarms it when mysqld no longer is.
    */

@@ -17,6 +17,7 @@ import {
 } from "./state";
 import { isInElectionBackoff, scheduleElectionAfterBackoff } from "./electionBackOff";
 import { becomeLeader } from "./leader";
+import { getStalledLeaderDeadline, isWaitingForStalledLeader, postponeElection } from "./leaderStall";
 import { shouldAwaitRemainingVoters, getFailoverWaitDeadline } from "./lossy";
 import { getMaxVotePromiseMs } from "./votePromise";
 import { enterTerm, mayLeaderBeAlive, resetElectionTimer } from "./term";
@@ -38,6 +39,8 @@ export function onElectionTimeout(state: RaftState, input: RaftStepInput): RaftS
   const next = resetElectionTimer(state, input);
   if (next.role.role === "leader" || !canBeCandidate(next) || next.intent?.stopped === true)
     return withoutActions(next);
+  if (isWaitingForStalledLeader(next, input))
+    return withoutActions(postponeElection(next, getStalledLeaderDeadline(next), input));
   if (isInElectionBackoff(next, input)) return scheduleElectionAfterBackoff(next);
   const awaited = getFailoverWaitDeadline(next);
   if (awaited > input.now) return withoutActions(withDeadlines(next, { election: awaited }));

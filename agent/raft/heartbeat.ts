@@ -1,5 +1,7 @@
 /** The follower's side of a heartbeat. */
 import { computeRemovedVoters } from "./stopAcknowledging";
+import { canOpenInsteadOfLeader } from "./laggingLeader";
+import { scheduleLeaderProbe } from "./leaderStall";
 import { isNewerConfig, containsGtidText } from "./logComparison";
 import { computeVotePromiseMs, updateHeartbeatHistory, persistVotePromise } from "./votePromise";
 import { reconcileFollowerMysqld } from "./recovery";
@@ -38,6 +40,7 @@ export function onHeartbeat(
     enterHeartbeatTerm(state, heartbeat, input),
     (current) => persistState(current, getDurableChanges(current, heartbeat)),
     (current) => recordHeartbeat(current, heartbeat, input),
+    (current) => withoutActions(scheduleLeaderProbe(current, input)),
     // This runs before the reply, so that both changes are persisted in one write.
     (current) => reconcileFollowerMysqld(current, input),
     (current) => closeSwitchoverTargetIfDue(current, heartbeat),
@@ -129,7 +132,8 @@ export function reportMarkerReceived(state: RaftState): RaftStepResult {
 export const reportNotAcknowledging = (state: RaftState): RaftStepResult =>
   isDataVoter(state) || state.acknowledging ? withoutActions(state) : sendImmediateHeartbeatReply(state);
 
-function buildReply(state: RaftState, { from, round }: HeartbeatMessage) {
+function buildReply(state: RaftState, heartbeat: HeartbeatMessage) {
+  const { from, round } = heartbeat;
   const { durable, role, received, health, acknowledging } = state;
   const follows = role.role === "follower" && role.follow === "done";
   return buildSendAction(state, from, {
@@ -148,6 +152,7 @@ function buildReply(state: RaftState, { from, round }: HeartbeatMessage) {
     dataless: state.dataless,
     patienceMs: role.role === "follower" ? role.patienceMs : 0,
     canVote: canVote(state),
+    canOpen: canOpenInsteadOfLeader(state, heartbeat) || undefined,
   });
 }
 

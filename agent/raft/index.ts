@@ -3,7 +3,7 @@ export { step, getNextTimerDeadline } from "./step";
 export { listDataVoters, createDurableRaftState, createInitialRaftState, isVoter } from "./state";
 export { isSoleVoter } from "./sendHeartbeats";
 export { SAVE_POLL_MS, stepWhileSaving } from "./keepAlive";
-export { computeElectionTuning } from "./timing";
+export { computeElectionTuning, STALL_TOLERANCE_MS } from "./timing";
 export { MAX_SWITCHOVER_LAG_MS, findSwitchoverBlocker } from "./transfer";
 export { findQuorumRecoveryBlocker } from "./quorumLoss";
 export { isMysqldStartDeferred } from "./startWithTail";

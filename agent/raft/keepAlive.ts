@@ -5,11 +5,12 @@
  * carry only the term, which is already on disk, and a promise that the stored state already covers.
  */
 import type { KeepAlive, KeepAliveReply } from "../../api/wire/raft";
+import { replyNotLeader, scheduleLeaderProbe } from "./leaderStall";
 import { renewLease, startRound } from "./sendHeartbeats";
 import { chainSteps, withDeadlines, listOtherVoters, buildSendAction, withoutActions } from "./state";
 import { computeElectionDeadline } from "./term";
 import type { DurableRaftState, RaftEvent, RaftStepInput, RaftState, RaftStepResult } from "./types";
-import { computePromisedLease, computeVotePromiseMs } from "./votePromise";
+import { computePromisedLease, computeVotePromiseMs, getResumeDeadline } from "./votePromise";
 
 /** The interval at which the caller runs `stepWhileSaving`. A faster write causes no keep-alive message. */
 export const SAVE_POLL_MS = 25;
@@ -32,11 +33,22 @@ const FAILURE_EVENTS: ReadonlySet<RaftEvent["type"]> = new Set(["mysqldExited", 
 
 /** Renews promises and the lease during a slow write. The only actions are `send` and `lease`. */
 export function stepWhileSaving(state: RaftState, save: PendingSave, input: RaftStepInput): RaftStepResult {
-  if (!canKeepAlive(state, save, input)) return withoutActions(state);
   const messages = save.queue
     .slice(save.readCount)
     .flatMap((event) => (event.type === "message" ? [event.message] : []))
     .filter(({ clusterId }) => clusterId === state.durable.clusterId);
+  // The followers must not wait for a leader that has given up.
+  if (!canKeepAlive(state, save, input))
+    return chainSteps(
+      withoutActions(state),
+      ...messages
+        .filter(({ type }) => type === "leaderQuery")
+        .map(
+          ({ from }) =>
+            (current: RaftState) =>
+              replyNotLeader(current, from),
+        ),
+    );
   return chainSteps(
     withoutActions(state),
     ...messages.map((message) => (current: RaftState): RaftStepResult => {
@@ -51,17 +63,20 @@ export function stepWhileSaving(state: RaftState, save: PendingSave, input: Raft
 }
 
 function canKeepAlive(
-  { durable, role, ended }: RaftState,
+  state: RaftState,
   { stored, startedAt, queue }: PendingSave,
   { now }: RaftStepInput,
 ): boolean {
+  const { durable, role, ended } = state;
   if (ended || now - startedAt > MAX_SAVE_WAIT_MS) return false;
   // I3, I4: no message may name a term or follow a vote that is not on disk.
   if (stored.clusterId !== durable.clusterId || stored.term !== durable.term || stored.vote !== durable.vote)
     return false;
   if (role.role !== "leader") return true;
   return (
-    role.phase === "open" && role.leaseUntil > now && !queue.some(({ type }) => FAILURE_EVENTS.has(type))
+    role.phase === "open" &&
+    getResumeDeadline(state, role) > now &&
+    !queue.some(({ type }) => FAILURE_EVENTS.has(type))
   );
 }
 
@@ -102,7 +117,7 @@ export function onKeepAlive(
     preVotes: [],
   };
   return [
-    withDeadlines(next, { election: computeElectionDeadline(next, input) }),
+    scheduleLeaderProbe(withDeadlines(next, { election: computeElectionDeadline(next, input) }), input),
     [buildSendAction(next, from, { type: "keepAliveReply", term, round, patienceMs })],
   ];
 }

@@ -3,7 +3,8 @@ import { getInstanceName } from "../../api/kinds/names";
 import { reconcileMembership } from "./membership";
 import { computeRequiredAcks } from "./eligibleMembers";
 import { advancePromotion } from "./promotion";
-import { computePromisedLease } from "./votePromise";
+import { findFasterSuccessor } from "./laggingLeader";
+import { computePromisedLease, getResumeDeadline } from "./votePromise";
 import { isSoleVoter, sendHeartbeats, computeStepDownDeadline, renewLease } from "./sendHeartbeats";
 import { isAsyncCluster } from "./lossy";
 import { recordServerUuids } from "./serverUuids";
@@ -137,7 +138,16 @@ export function onHeartbeatReply(
     (current) => advancePromotion(current, input),
     (current) => advanceSwitchoverPreparation(current, input),
     (current) => finishSwitchoverIfCaughtUp(current, input),
+    (current) => handOverIfLagging(current, input),
   );
+}
+
+/** The applier keeps running, and this member follows its successor like any other replica. */
+function handOverIfLagging(state: RaftState, input: RaftStepInput): RaftStepResult {
+  const to = findFasterSuccessor(state, input.now);
+  if (to === undefined || state.role.role !== "leader") return withoutActions(state);
+  const reason = `it was still applying its relay log, and ${getInstanceName(to)} can accept writes sooner`;
+  return stepDownAndTransferLeadership(state, { cause: state.role.cause, reason, to }, input);
 }
 
 /** Updates the leader's view of a member from its reply in this term. */
@@ -157,6 +167,7 @@ function buildPeerProgress(leader: LeaderRole, reply: HeartbeatReply, tuning: El
     abstain: reply.abstain,
     canVote: reply.canVote,
     health: reply.health,
+    canOpen: reply.canOpen,
     configTerm: reply.configTerm,
     configVersion: reply.configVersion,
     acknowledging: reply.acknowledging,
@@ -178,7 +189,9 @@ const isIntendedNonVoter = ({ observers, intent }: RaftState, id: MemberId): boo
   (intent?.members.some(({ name }) => name === getInstanceName(id)) ?? false);
 
 /**
- * When the lease expires, the leader steps down, stops sending heartbeats and never leads in this term again.
+ * When the lease expires, the leader suspends mysqld and keeps trying to renew the lease for a short time
+ * (protocol.md, Short stalls). After that, or if it cannot suspend mysqld, it steps down, stops sending
+ * heartbeats and never leads in this term again.
  */
 export function onLeaseDeadline(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role } = state;
@@ -186,6 +199,12 @@ export function onLeaseDeadline(state: RaftState, input: RaftStepInput): RaftSte
   const end = computeStepDownDeadline(role, role.leaseUntil, state);
   if (input.now < end) return withoutActions(withDeadlines(state, { lease: end }));
   if (isSoleVoter(state)) return renewLease(state, input);
+  const resumeBy = getResumeDeadline(state, role);
+  if (input.now < resumeBy)
+    return [
+      withDeadlines({ ...state, role: { ...role, isSuspended: true } }, { lease: resumeBy }),
+      role.isSuspended === true ? [] : [{ do: "suspend" }], // I7
+    ];
   return stepDownAndTransferLeadership(
     state,
     { cause: "stalled", reason: "a majority of voters did not respond to heartbeats in time" },

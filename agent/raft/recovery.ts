@@ -31,7 +31,12 @@ import {
 import { withdrawCandidacy } from "./term";
 import { computeActionRetryDelayMs } from "./timing";
 import { sendPendingTimeoutNow, exitIfShutdownReady } from "./transfer";
-import { NO_UNACKNOWLEDGED_TAIL, computeLeaderWaitDeadline, startMysqldWithTail } from "./startWithTail";
+import {
+  NO_UNACKNOWLEDGED_TAIL,
+  beginElectionWait,
+  computeLeaderWaitDeadline,
+  startMysqldWithTail,
+} from "./startWithTail";
 import { getEarlyRepointTarget } from "./prepareSwitchover";
 import { shouldAcknowledgeCommits } from "./zones";
 import type {
@@ -210,6 +215,7 @@ export function onMysqldDown(state: RaftState, input: RaftStepInput): RaftStepRe
     ballot: undefined,
     preVotes: [],
     leaderless: [],
+    electionWait: beginElectionWait(state, input),
   };
   const armed: RaftState = withDeadlines(
     next,

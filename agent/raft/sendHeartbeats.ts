@@ -22,7 +22,7 @@ import type {
   RaftState,
   RaftStepResult,
 } from "./types";
-import { getMaxVotePromiseMs, computeLeaseFromPromises } from "./votePromise";
+import { canRideOutStall, getMaxVotePromiseMs, computeLeaseFromPromises } from "./votePromise";
 import { computeZoneAckRestriction } from "./zones";
 
 /** The number of rounds whose send time is kept. A reply to an older round proves nothing useful. */
@@ -110,6 +110,7 @@ function buildHeartbeat(
     silent: role.silence?.members.length ? role.silence.members : undefined,
     held: now - (state.observedAt ?? -Infinity) < MAX_OBSERVATION_AGE_MS ? state.received : undefined,
     turn: role.turn,
+    canSuspend: canRideOutStall(state, role) || undefined,
   };
 }
 
@@ -172,9 +173,11 @@ export function renewLease(state: RaftState, input: RaftStepInput): RaftStepResu
   if (role.role !== "leader") return withoutActions(state);
   const leaseUntil = Math.max(role.leaseUntil, computeLeaseFromPromises(state, role, input.now));
   if (leaseUntil === role.leaseUntil) return withoutActions(state);
+  // A promise that has already run out neither resumes mysqld nor postpones the step-down.
+  const renewed = leaseUntil > input.now ? { leaseRenewedAt: input.now, isSuspended: undefined } : {};
   const next: RaftState = {
     ...state,
-    role: { ...role, leaseUntil },
+    role: { ...role, ...renewed, leaseUntil },
     deadlines: { ...state.deadlines, lease: computeStepDownDeadline(role, leaseUntil, state) },
   };
   return [next, state.writable ? [buildLeaseAction(state, leaseUntil)] : []];

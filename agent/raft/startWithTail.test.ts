@@ -54,9 +54,29 @@ describe("a previous leader whose mysqld is down", () => {
     );
   });
 
-  test("starts mysqld with its tail once a majority has no leader, because its vote may be needed", () => {
-    const [replied] = step(asking()[0], answer(), later);
-    // The member that replied may still be elected without this one.
+  /** Returns the number of probes with these replies after which mysqld starts. */
+  function countProbesBeforeStart(replies: RaftEvent[]): number {
+    let [state] = asking();
+    for (let probes = 1; probes < 100; probes++) {
+      const input = { ...later, now: state.deadlines.recover };
+      for (const reply of replies) [state] = step(state, reply, input);
+      [state] = step(state, { type: "timer" }, input);
+      if (state.mysqld === "starting") return probes;
+    }
+    return Infinity;
+  }
+
+  test.each([
+    ["no voter responds", [], Infinity],
+    ["both voters respond and could elect a leader", [answer(), answer({ from: "x-2.c" })], 17],
+    ["the second voter is silent", [answer()], 5],
+    ["the second voter cannot elect", [answer(), answer({ from: "x-2.c", cannotElect: true })], 1],
+  ])("gives the others a limited time to elect a leader if %s", (_, replies, probes) => {
+    expect(countProbesBeforeStart(replies)).toBe(probes);
+  });
+
+  test("starts mysqld with its tail if no leader can be elected without its vote", () => {
+    const [replied] = step(asking()[0], answer({ cannotElect: true }), later);
     expect(step(replied, { type: "timer" }, later)[1]).toEqual([]);
     const [after, actions] = step(replied, { type: "timer" }, next);
     // Crash recovery commits the tail, so that is persisted first.

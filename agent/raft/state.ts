@@ -67,6 +67,7 @@ export function createInitialRaftState(
     fencing: false,
     serverUuid: durable.serverUuids.at(-1) ?? "",
     received: "",
+    executed: "",
     health: { serving: false, lagMs: 0, address: "" },
     preVotes: [],
     hellos: {},

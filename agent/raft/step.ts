@@ -21,6 +21,7 @@ import {
   reportNotAcknowledging,
 } from "./heartbeat";
 import { onHeartbeatReply, onLeaseDeadline } from "./leader";
+import { onLeaderProbeTimer, onLeaderQuery, onNotLeader, onVotersProbed } from "./leaderStall";
 import { sendHeartbeats } from "./sendHeartbeats";
 import {
   onRequiredAcksSet,
@@ -142,7 +143,8 @@ function dropSupersededWrites(actions: readonly RaftAction[]): readonly RaftActi
  * would depend on a single other member replying in time, and a new leader could be lost straight away.
  */
 function stepWhileStopping(state: RaftState, event: RaftEvent, input: RaftStepInput): RaftStepResult {
-  if (event.type !== "message" || event.message.type !== "heartbeat") return withoutActions(state);
+  if (event.type !== "message" || !["heartbeat", "leaderQuery"].includes(event.message.type))
+    return withoutActions(state);
   return chainSteps(onMessage(state, event.message, input), (current) =>
     withoutActions({ ...current, deadlines: {} }),
   );
@@ -178,8 +180,8 @@ const eventHandlers: EventHandlers = {
   transfer: (state, { to, reason }, input) => onSwitchoverRequested(state, to, reason, input),
   shutdown: (state, _event, input) => onPodShutdown(state, input),
   rebuild: (state) => onRebuildRequested(state),
-  observed: thenReconcileMysqld((state, { received, health }, { now }) => {
-    const seen: RaftState = { ...state, health, observedAt: now };
+  observed: thenReconcileMysqld((state, { received, executed = "", health }, { now }) => {
+    const seen: RaftState = { ...state, executed, health, observedAt: now };
     // A pending vote or candidacy must keep the set that was read for it.
     return withoutActions(
       state.ballot === undefined && state.role.role !== "candidate"
@@ -187,13 +189,14 @@ const eventHandlers: EventHandlers = {
         : seen,
     );
   }),
+  votersProbed: onVotersProbed,
   mysqldExited: thenReconcileMysqld((state, _event, input) => onMysqldExited(state, input)),
-  mysqldReady: thenReconcileMysqld((state, { received, serverUuid }) =>
-    chainSteps(onMysqldReady(state, received, serverUuid), continuePendingVote),
+  mysqldReady: thenReconcileMysqld((state, { received, executed = "", serverUuid }) =>
+    chainSteps(onMysqldReady({ ...state, executed }, received, serverUuid), continuePendingVote),
   ),
-  receiverStopped: ifCurrentTerm((state, { received }, input) =>
+  receiverStopped: ifCurrentTerm((state, { received, executed = "" }, input) =>
     chainSteps(
-      decidePendingVote(recordReceiverStopped(state, received), input),
+      decidePendingVote(recordReceiverStopped({ ...state, executed }, received), input),
       (current) => requestVotes(current, input),
       reportNotAcknowledging,
     ),
@@ -263,6 +266,8 @@ const messageHandlers: MessageHandlers = {
   heartbeatReply: onHeartbeatReply,
   keepAlive: onKeepAlive,
   keepAliveReply: onKeepAliveReply,
+  leaderQuery: onLeaderQuery,
+  notLeader: onNotLeader,
   timeoutNow: onTimeoutNow,
   markerRequest: (state, request) =>
     state.role.role === "leader" && state.role.phase === "open" && request.term === state.durable.term
@@ -319,6 +324,7 @@ function onStarted(
   const next: RaftState = {
     ...state,
     startedAt: input.now,
+    canSuspend: event.canSuspend,
     mysqld: running && writable ? "running" : "down",
     writable,
     acknowledging: running,
@@ -364,6 +370,10 @@ function onTimer(state: RaftState, input: RaftStepInput): RaftStepResult {
     (current) =>
       isDeadlineDue(current.deadlines.heartbeat, input)
         ? onHeartbeatTimer(current, input)
+        : withoutActions(current),
+    (current) =>
+      isDeadlineDue(current.deadlines.probe, input)
+        ? onLeaderProbeTimer(current, input)
         : withoutActions(current),
     (current) =>
       isDeadlineDue(current.deadlines.election, input)

@@ -3,6 +3,7 @@ import { resetCloneBackoff } from "./cloning";
 import {
   getPreRestartPromiseExpiry,
   getElectionTimeoutMultiplier,
+  getResumeDeadline,
   getVotePromiseExpiry,
 } from "./votePromise";
 import { pickElectionTimeoutMs } from "./timing";
@@ -107,7 +108,7 @@ export function mayLeaderBeAlive(state: RaftState, transfer: RaftTerm, { now }: 
   if (transfer > 0 && transfer === state.durable.term) return false;
   if (now < Math.max(state.startedAt + state.tuning.electionMinMs, getPreRestartPromiseExpiry(state)))
     return true;
-  if (state.role.role === "leader") return state.role.leaseUntil > now;
+  if (state.role.role === "leader") return getResumeDeadline(state, state.role) > now;
   return now < getVotePromiseExpiry(state);
 }
 

@@ -6,6 +6,7 @@ import { getInstanceName } from "../../api/kinds/names";
 import { computeElectionQuorum } from "../../api/plan/quorum";
 import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
 import { isMemberResponsive, computeLosslessAcks } from "./eligibleMembers";
+import { MAX_FAILOVER_LAG_MS } from "./laggingLeader";
 import { containsGtidText } from "./logComparison";
 import {
   chainSteps,
@@ -33,7 +34,7 @@ import {
 } from "./prepareSwitchover";
 import { isWaitingForOtherZone } from "./zones";
 import type {
-  LeadershipTransferCause,
+  ElectionCause,
   RaftStepInput,
   LeaderRole,
   MemberId,
@@ -310,7 +311,13 @@ function chooseTarget(state: RaftState, role: LeaderRole, now: number): PeerProg
   const named = eligible.find(({ id }) => getInstanceName(id) === role.transferTo);
   if (named !== undefined && eligible.every(({ received }) => containsGtidText(named.received, received)))
     return named;
-  return eligible[0]; // It has the most transactions.
+  // After a crash the reported sets are out of date, so lag says more. If the current voter does lack a
+  // commit, the voter that has it rejects the candidacy and stands itself.
+  const prefersLeastLag = role.executed === undefined && !isAsyncCluster(state);
+  const current = prefersLeastLag
+    ? eligible.find((peer) => getLagMs(peer) <= MAX_FAILOVER_LAG_MS)
+    : undefined;
+  return current ?? eligible[0]; // The first has the most transactions.
 }
 
 /**
@@ -338,9 +345,11 @@ export function onSwitchoverTimeout(state: RaftState, input: RaftStepInput): Raf
 }
 
 interface StepDownReason {
-  readonly cause: LeadershipTransferCause;
+  readonly cause: ElectionCause;
   /** A message for users. */
   readonly reason: string;
+  /** The recipient of TimeoutNow. Defaults to the best follower. */
+  readonly to?: MemberId;
 }
 
 /**
@@ -365,12 +374,12 @@ export function onLeaderStalled(state: RaftState, input: RaftStepInput): RaftSte
  */
 export function stepDownAndTransferLeadership(
   state: RaftState,
-  { cause, reason }: StepDownReason,
+  { cause, reason, to }: StepDownReason,
   input: RaftStepInput,
 ): RaftStepResult {
   const { role } = state;
   if (role.role !== "leader") return withoutActions(state);
-  const chosen = chooseNextCandidate(state, role, cause);
+  const chosen = to ?? chooseNextCandidate(state, role, cause);
   // A switchover is still reported as one if the lease expired or mysqld died before it finished.
   const reportedCause = isSwitchingOver(role) ? "transfer" : cause;
   const isClosed = role.executed !== undefined || !state.writable || isClosedToClients(role);
@@ -393,11 +402,7 @@ export function stepDownAndTransferLeadership(
  * An asynchronous cluster has two special cases. The result is this member if no other has every commit and
  * it can continue, and undefined if the others must wait for its data.
  */
-function chooseNextCandidate(
-  state: RaftState,
-  role: LeaderRole,
-  cause: LeadershipTransferCause,
-): MemberId | undefined {
+function chooseNextCandidate(state: RaftState, role: LeaderRole, cause: ElectionCause): MemberId | undefined {
   const chosen = chooseTarget(state, role, getLastReplyTime(role));
   if (!isAsyncCluster(state)) return chosen?.id;
   const isCaughtUp = role.executed !== undefined && chosen !== undefined && hasAllCommits(role, chosen);

@@ -34,7 +34,6 @@ import type {
 } from "./basicTypes";
 import type {
   ElectionCause,
-  LeadershipTransferCause,
   FollowerHealth,
   HeartbeatMessage,
   RaftLogSummary,
@@ -67,6 +66,8 @@ export interface FollowerRole {
   readonly heard?: HeartbeatMessage;
   /** When that leader's first heartbeat arrived. */
   readonly heardAt?: number;
+  /** What is known about the leader since its heartbeats stopped (leaderStall.ts). */
+  readonly leaderState?: "probed" | "gone";
   /** Whether a `follow` action is running ("asked") or has succeeded ("done"). */
   readonly follow: "no" | "asked" | "done";
   /** The `acknowledge` argument of that action. */
@@ -124,6 +125,8 @@ export interface PeerProgress {
   readonly abstain: boolean;
   readonly canVote: boolean;
   readonly health?: FollowerHealth;
+  /** The member has executed the elected set and could take over (laggingLeader.ts). */
+  readonly canOpen?: boolean;
   /** The term and version of the configuration that the member has persisted. */
   readonly configTerm: RaftTerm;
   readonly configVersion: number;
@@ -177,6 +180,10 @@ export interface LeaderRole {
   /** When keep-alive messages were last sent. */
   readonly keepAliveAt?: number;
   readonly leaseUntil: number;
+  /** When the lease was last extended. */
+  readonly leaseRenewedAt?: number;
+  /** The lease has expired, and mysqld is suspended until it is renewed. */
+  readonly isSuspended?: boolean;
   /** The number of known server UUIDs, and the first round that carried that many. */
   readonly uuids?: { readonly count: number; readonly since: number };
   readonly peers: Readonly<Record<MemberId, PeerProgress>>;
@@ -251,6 +258,16 @@ export interface PromotionFailures {
   readonly until: number;
 }
 
+/** The progress of a previous leader that leaves mysqld stopped while the others elect (startWithTail.ts). */
+export interface ElectionWait {
+  /** The voters that are known to be unable to help elect a leader. */
+  readonly unable: readonly MemberId[];
+  /** The number of probes that found a quorum without a leader. */
+  readonly rounds: number;
+  /** The number of consecutive such probes in which too few voters responded to elect without this member. */
+  readonly shortRounds: number;
+}
+
 /** Consecutive clones that were aborted. */
 export interface AbortedClones {
   readonly times: number;
@@ -282,6 +299,10 @@ export interface RaftState {
    * The last observed received set. It is exact immediately after `receiverStopped`, and otherwise a hint.
    */
   readonly received: GtidText;
+  /** The last observed executed set, which is only a hint. */
+  readonly executed: GtidText;
+  /** The supervisor can suspend mysqld, so an expired lease need not end this member's leadership. */
+  readonly canSuspend?: boolean;
   /** The monotonic time of the last poll of mysqld. */
   readonly observedAt?: number;
   readonly health: FollowerHealth;
@@ -290,7 +311,7 @@ export interface RaftState {
   readonly successor?: {
     readonly id: MemberId;
     readonly term: RaftTerm;
-    readonly cause: LeadershipTransferCause;
+    readonly cause: ElectionCause;
   };
   readonly heartbeats?: HeartbeatHistory;
   /** The cause of the election according to its candidates. It is used only in reports. */
@@ -301,6 +322,8 @@ export interface RaftState {
    * The voters that reported having no leader since this member's mysqld went down or since its last probe.
    */
   readonly leaderless?: readonly MemberId[];
+  /** How long this member has given the others to elect a leader without it. */
+  readonly electionWait?: ElectionWait;
   /** The latest intent. Undefined until one arrives. */
   readonly intent?: {
     readonly clusterId: string;
@@ -375,6 +398,8 @@ export interface RaftDeadlines {
    */
   readonly recover?: number;
   readonly hello?: number;
+  /** When a follower checks on a leader whose heartbeat is overdue. */
+  readonly probe?: number;
   /** When to retry a failed mysqld action. */
   readonly retry?: number;
   /** When a switchover or shutdown times out. */

@@ -5,6 +5,7 @@
  * afterwards. Its mysqld is fenced, so that no voter outside the electing majority can still acknowledge its
  * commits. And the vote is on disk, so that a crash cannot make it vote twice.
  */
+import { isWaitingForStalledLeader } from "./leaderStall";
 import { isNewerConfig, dominatesLog, buildLogSummary } from "./logComparison";
 import {
   chainSteps,
@@ -24,7 +25,7 @@ import {
   resetElectionTimer,
   scheduleImmediateElection,
 } from "./term";
-import { onVoteRequestWhileDown } from "./startWithTail";
+import { cannotHelpElect, isLeaderlessProbe, onVoteRequestWhileDown } from "./startWithTail";
 import type {
   RaftConfiguration,
   RaftStepInput,
@@ -45,13 +46,17 @@ export function onPreVoteRequest(
     return [state, [buildPreVoteReply(state, request, false)]];
   if (!isVoter(state) || !isFromVoter(state, request) || mayLeaderBeAlive(state, request.transfer, input))
     return withoutActions(state);
+  if (isWaitingForStalledLeader(state, input)) return withoutActions(state);
   if (request.term <= state.durable.term) return [state, [buildPreVoteReply(state, request, false)]];
   if (votesWithoutSet(state))
     return [state, [buildPreVoteReply(state, request, isCandidateAcceptable(state, request))]];
   // A member that cannot read its set grants nothing. It still replies, because the candidate may need to
   // know that this member has no leader either (startWithTail.ts).
   if (state.mysqld !== "running")
-    return [onVoteRequestWhileDown(state, request.from, input), [buildPreVoteReply(state, request, false)]];
+    return [onVoteRequestWhileDown(state, request, input), [buildPreVoteReply(state, request, false)]];
+  // A probe cannot win, and its reply must not wait for a mysqld that is slow to stop its receiver.
+  if (isLeaderlessProbe(request) && state.received !== "")
+    return [state, [buildPreVoteReply(state, request, false)]];
   const preVotes = [...state.preVotes.filter(({ from }) => from !== request.from), request];
   return [{ ...state, preVotes }, [startMysqldAction(state, { verb: "readReceived" })]];
 }
@@ -151,7 +156,7 @@ function prepareToVote(
   // A member whose mysqld is down cannot reply.
   return state.mysqld === "starting"
     ? [{ ...state, ballot: { request, stage: "waiting" } }, []]
-    : withoutActions(onVoteRequestWhileDown(state, request.from, input));
+    : withoutActions(onVoteRequestWhileDown(state, request, input));
 }
 
 const mayHaveVotedConditionally = ({ durable: { ledTerm, term } }: RaftState): boolean =>
@@ -242,6 +247,7 @@ const buildPreVoteReply = (state: RaftState, request: PreVoteRequest, granted: b
     term: state.durable.term,
     askedTerm: request.term,
     granted,
+    cannotElect: cannotHelpElect(state) || undefined,
     ...getNewerConfig(state, request),
   });
 

@@ -9,6 +9,7 @@
  */
 import { computeElectionQuorum } from "../../api/plan/quorum";
 import { isVoter, listOtherVoters, persistState, withoutActions, listVoters } from "./state";
+import { STALL_TOLERANCE_MS } from "./timing";
 import type {
   HeartbeatMessage,
   HeartbeatHistory,
@@ -62,16 +63,19 @@ export function recordHeartbeatArrival(
 
 /**
  * Like `recordHeartbeatArrival`, but ignores late heartbeats while the member's mysqld is starting. Its
- * machine is at its slowest then, and it can neither be a candidate nor vote.
+ * machine is at its slowest then, and it can neither be a candidate nor vote. It also ignores a stall that was
+ * ridden out, which would otherwise slow down the detection of a lost node for a minute.
  */
 export function updateHeartbeatHistory(
-  { heartbeats, mysqld, tuning }: RaftState,
+  state: RaftState,
   heartbeat: HeartbeatMessage,
   now: number,
 ): HeartbeatHistory {
+  const { heartbeats, mysqld, tuning } = state;
   const updated = recordHeartbeatArrival(heartbeats, heartbeat, tuning, now);
+  const wasRiddenOut = heartbeat.canSuspend === true && now > getVotePromiseExpiry(state);
   const isStarting = mysqld !== "down" && mysqld !== "running";
-  if (!isStarting) return updated;
+  if (!isStarting && !wasRiddenOut) return updated;
   const { lateHeartbeats, waitFactor, until } = heartbeats ?? NO_LATE_HEARTBEATS;
   return { ...updated, lateHeartbeats, waitFactor, until };
 }
@@ -148,6 +152,21 @@ export function computeLeaseFromPromises(state: RaftState, { peers }: LeaderRole
   // The leader's own vote is bound for as long as the lease lasts. A sole voter grants itself the lease.
   if (isVoter(state)) ends.push(ends.length > 0 ? Infinity : now + state.tuning.leaseMs);
   return ends.sort((a, b) => b - a)[computeElectionQuorum(listVoters(state).length) - 1] ?? -Infinity;
+}
+
+/** Checks whether this leader would suspend mysqld, instead of stepping down, if its lease expired. */
+export const canRideOutStall = ({ canSuspend }: RaftState, { phase }: LeaderRole): boolean =>
+  canSuspend === true && (phase === "opening" || phase === "open");
+
+/**
+ * Returns the time until which the leader has its lease or may still renew it. The attempts end at a fixed
+ * time, because heartbeats across a one-way partition would otherwise prevent every election.
+ */
+export function getResumeDeadline(state: RaftState, role: LeaderRole): number {
+  const { leaseUntil, leaseRenewedAt = -Infinity } = role;
+  return canRideOutStall(state, role)
+    ? Math.max(leaseUntil, leaseRenewedAt + STALL_TOLERANCE_MS)
+    : leaseUntil;
 }
 
 /**

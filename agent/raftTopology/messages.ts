@@ -8,6 +8,8 @@ const NEWEST_WINS: ReadonlySet<RaftMessage["type"]> = new Set([
   "heartbeatReply",
   "keepAlive",
   "keepAliveReply",
+  "leaderQuery",
+  "notLeader",
   "hello",
 ]);
 

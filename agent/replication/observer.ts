@@ -178,7 +178,7 @@ export class ReplicationObserver {
       replication: summariseReplication(status),
     };
     const { address } = this.server.options;
-    this.emit({ type: "observed", received, health: { serving, lagMs: lagMs ?? 0, address } });
+    this.emit({ type: "observed", received, executed, health: { serving, lagMs: lagMs ?? 0, address } });
   }
 
   private getSourceReport(): ReplicationLagObservation["source"] {

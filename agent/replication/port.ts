@@ -22,11 +22,14 @@ export interface MysqldActionPort {
     readonly mysqld: "running" | "down";
     readonly writable: boolean;
     readonly unsafeData: boolean;
+    readonly canSuspend?: boolean;
   }>;
-  /** Extends the watchdog's lease until `untilMs` on the agent's monotonic clock. */
+  /** Extends the watchdog's lease until `untilMs` on the agent's monotonic clock, and resumes mysqld. */
   beat(untilMs: number): void;
+  /** Suspends mysqld until the next `beat`. Call this only if `inspect` has reported `canSuspend`. */
+  suspend(): void;
   /**
-   * Arms or disarms the watchdog, which kills a writable mysqld if the lease is not renewed. Resolves once
+   * Arms or disarms the watchdog, which stops a writable mysqld if the lease is not renewed. Resolves once
    * the change is in effect.
    */
   watchdog(armed: boolean): Promise<void>;

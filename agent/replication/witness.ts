@@ -31,6 +31,7 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
       return { mysqld: "down", writable: false, unsafeData: false };
     },
     beat: () => undefined,
+    suspend: () => undefined,
     watchdog: () => Promise.resolve(),
     setLeaderGtids: () => undefined,
     expectReceivers: () => undefined,

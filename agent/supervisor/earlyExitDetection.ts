@@ -22,7 +22,7 @@ export function isProcessDying(pid: number): boolean {
   }
 }
 
-function readFileHead(path: string): string {
+export function readFileHead(path: string): string {
   const file = openSync(path, "r");
   try {
     return head.toString("latin1", 0, readSync(file, head));

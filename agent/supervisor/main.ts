@@ -2,7 +2,7 @@
  * The supervisor: PID 1 of the MySQL container, and the parent of mysqld and the agent. It imports no
  * packages and no agent code.
  *
- * Its only decision is to kill a possibly writable mysqld whose agent has not renewed the lease in time.
+ * Its only decision is to suspend or kill a possibly writable mysqld whose lease has not been renewed in time.
  * Node.js reaps only the children that it started, so inherited orphans remain as zombies: one per exit of
  * mysqld (holder.c), up to a limit (mysqld.ts).
  *
@@ -77,7 +77,8 @@ class Supervisor {
   }
 
   private async onMessage(message: MessageToSupervisor, isCurrent: () => boolean): Promise<void> {
-    if (message.do === "beat") return this.mysqld.beat(message.forMs);
+    if (message.do === "beat") return this.mysqld.beat(message.forMs, message.suspendMs);
+    if (message.do === "suspend") return this.mysqld.endLease();
     const { id } = message;
     const response = await this.execute(message, isCurrent).then(
       (): SupervisorResponse => ({ id, ok: true, state: this.state() }),
@@ -149,6 +150,7 @@ class Supervisor {
    * would confirm commits that are still waiting for acknowledgements.
    */
   private onAgentExit(): void {
+    this.mysqld.forbidSuspension();
     if (this.shutdownDeadline === undefined) return;
     this.mysqld.signal("SIGKILL");
     this.exitIfShutdownComplete();

@@ -1,5 +1,5 @@
 /**
- * Manages the single mysqld child process: reports its exit immediately, and kills it when its lease expires.
+ * Manages the single mysqld child process: reports its exit immediately, and suspends or kills it when its lease expires.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import type { EventEmitter } from "node:events";
@@ -18,9 +18,10 @@ import {
   type StartMysqldRequest,
   type SupervisorState,
 } from "./protocol";
+import { suspendProcess, type ProcessSuspension } from "./suspension";
 import {
   DISARMED_WATCHDOG,
-  getWatchdogRemainingMs,
+  judgeLease,
   armWatchdog,
   extendWatchdogLease,
   type LeaseWatchdog,
@@ -62,6 +63,7 @@ interface RunningMysqld {
   readonly kind: MysqldRunKind;
   wanted: boolean;
   watchdog: boolean;
+  suspension?: ProcessSuspension;
 }
 
 export class MysqldChildProcess {
@@ -93,6 +95,7 @@ export class MysqldChildProcess {
       pid: this.running?.pid,
       kind: this.running?.kind,
       armed: this.watchdog.armed,
+      canSuspend: true,
       lastExit: this.lastExit,
       complaints: this.complaints,
     };
@@ -190,12 +193,32 @@ export class MysqldChildProcess {
     return true;
   }
 
-  beat(forMs: number): void {
-    this.watchdog = extendWatchdogLease(this.watchdog, performance.now(), forMs);
-    this.schedule();
+  /** Only a renewed lease resumes a suspended mysqld (I7). */
+  beat(forMs: number, suspendMs = 0): void {
+    if (forMs <= 0) return;
+    this.watchdog = { ...extendWatchdogLease(this.watchdog, performance.now(), forMs), suspendMs };
+    if (this.running?.suspension === undefined) this.schedule();
+    else this.checkLease();
+  }
+
+  /** The agent's clock decides, because a renewal that was read late seems to last longer than it does. */
+  endLease(): void {
+    // The agent has sent SIGSTOP, and without an armed watchdog nothing would ever resume or kill mysqld.
+    if (!this.watchdog.armed) return this.killByWatchdog("its lease has expired");
+    this.watchdog = { ...this.watchdog, until: Math.min(this.watchdog.until, performance.now()) };
+    // A renewal that was read late may have resumed mysqld after the agent's signal, so it is sent again.
+    this.checkLease();
+  }
+
+  /** A new agent never resumes leadership, so its predecessor's lease cannot be renewed. */
+  forbidSuspension(): void {
+    this.watchdog = { ...this.watchdog, suspendMs: 0 };
+    if (this.running?.suspension !== undefined) this.checkLease();
   }
 
   arm(armed: boolean): void {
+    if (!armed && this.running?.suspension !== undefined)
+      this.killByWatchdog("the agent stepped down while mysqld was suspended");
     this.watchdog = armed
       ? armWatchdog(this.watchdog, performance.now(), this.options.graceMs)
       : DISARMED_WATCHDOG;
@@ -221,33 +244,62 @@ export class MysqldChildProcess {
 
   /** The timer is reset only when it fires, so a heartbeat does not cost a timer. */
   private schedule(): void {
-    const left = getWatchdogRemainingMs(this.watchdog, performance.now());
-    if (left === undefined) {
-      clearTimeout(this.timer);
-      this.timer = undefined;
-    } else if (this.timer === undefined) {
-      // If this process was delayed, renewals may be waiting in its socket. Node.js reads them after the timers.
-      this.timer = setTimeout(() => setImmediate(() => this.checkLease()), left);
-    }
+    const verdict = judgeLease(this.watchdog, performance.now());
+    if (!this.watchdog.armed) this.clearTimer();
+    else this.checkLeaseAfter(verdict.mysqld === "run" ? (verdict.forMs ?? 0) : 0);
+  }
+
+  private checkLeaseAfter(ms: number): void {
+    // If this process was delayed, renewals may be waiting in its socket. Node.js reads them after the timers.
+    this.timer ??= setTimeout(() => setImmediate(() => this.checkLease()), ms);
+  }
+
+  private clearTimer(): void {
+    clearTimeout(this.timer);
+    this.timer = undefined;
   }
 
   private checkLease(): void {
-    clearTimeout(this.timer);
-    this.timer = undefined;
-    if (getWatchdogRemainingMs(this.watchdog, performance.now()) !== 0) return this.schedule();
-    this.watchdog = DISARMED_WATCHDOG;
-    if (this.running === undefined) return;
-    this.running.watchdog = true;
-    this.log(
-      `watchdog: killing mysqld ${this.running.pid} because the agent did not renew its lease in time`,
+    this.clearTimer();
+    const verdict = judgeLease(this.watchdog, performance.now());
+    if (verdict.mysqld === "kill") return this.killByWatchdog("its lease was not renewed in time");
+    if (verdict.mysqld === "suspend") this.suspend();
+    else this.resume();
+    if (verdict.forMs !== undefined) this.checkLeaseAfter(verdict.forMs);
+  }
+
+  private suspend(): void {
+    const { running } = this;
+    if (running === undefined || running.suspension !== undefined) return;
+    running.suspension = suspendProcess(running.child, () =>
+      this.killByWatchdog("it kept running after SIGSTOP"),
     );
-    this.running.child.kill("SIGKILL");
+    this.log(`watchdog: suspending mysqld ${running.pid} because its lease has expired`);
+  }
+
+  private resume(): void {
+    const { running } = this;
+    if (running?.suspension === undefined) return;
+    const ms = running.suspension.resume();
+    running.suspension = undefined;
+    this.log(`watchdog: resumed mysqld ${running.pid} after ${Math.round(ms)} ms, with a renewed lease`);
+  }
+
+  private killByWatchdog(why: string): void {
+    this.watchdog = DISARMED_WATCHDOG;
+    const { running } = this;
+    if (running === undefined) return;
+    running.suspension = running.suspension?.abandon();
+    running.watchdog = true;
+    this.log(`watchdog: killing mysqld ${running.pid} because ${why}`);
+    running.child.kill("SIGKILL");
   }
 
   private handleExit(child: ChildProcess, code: number | null, signal: string | null): void {
     const { running } = this;
     if (running?.child !== child) return;
     this.running = undefined;
+    running.suspension?.abandon();
     const { left } = running;
     this.exiting.add(left);
     void left.then(() => {
@@ -265,10 +317,10 @@ export class MysqldChildProcess {
   }
 }
 
-/** Returns text that follows the word "mysqld". A kill by the watchdog (I7) is attributed to the agent. */
+/** Returns text that follows the word "mysqld". The supervisor cannot tell why a lease was not renewed. */
 const describeExit = ({ code, signal, watchdog }: MysqldExit): string =>
   watchdog
-    ? "was killed because its agent was unresponsive"
+    ? "was killed because its lease as primary expired: the pod was stalled or cut off from the other members"
     : `exited unexpectedly: ${signal ?? `code ${code}`}`;
 
 function yieldToAgent(pid: number): void {

@@ -27,7 +27,7 @@ export interface SignalMysqldRequest {
   readonly do: "signal";
   readonly signal: "SIGTERM" | "SIGKILL";
 }
-/** While the watchdog is armed, mysqld may be writable, and is killed if its lease expires (I7). */
+/** While the watchdog is armed, mysqld may be writable, and is stopped if its lease expires (I7). */
 export interface ArmWatchdogRequest {
   readonly do: "arm";
   readonly armed: boolean;
@@ -66,7 +66,10 @@ export type SupervisorRequest =
 
 export type MessageToSupervisor =
   | (SupervisorRequest & { readonly id: number })
-  | { readonly do: "beat"; readonly forMs: number };
+  /** After `forMs`, mysqld may stay suspended for `suspendMs` before it is killed. Older agents omit that. */
+  | { readonly do: "beat"; readonly forMs: number; readonly suspendMs?: number }
+  /** Ends the lease now. It is sent only to a supervisor that reports `canSuspend`, and gets no response. */
+  | { readonly do: "suspend" };
 
 /** mysqld exits with this code when it needs to be restarted, as it does after a clone. */
 export const MYSQLD_RESTART_EXIT_CODE = 16;
@@ -90,6 +93,8 @@ export interface SupervisorState {
   readonly pid?: number;
   readonly kind?: MysqldRunKind;
   readonly armed: boolean;
+  /** The supervisor can suspend mysqld. Older supervisors omit this and always kill it. */
+  readonly canSuspend?: boolean;
   readonly lastExit?: MysqldExit;
   /** The errors that the last mysqld logged. Older supervisors omit this. */
   readonly complaints?: readonly string[];

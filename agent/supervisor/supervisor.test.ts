@@ -11,14 +11,33 @@ import {
 } from "./bundles";
 import { readSupervisorOptions } from "./options";
 import { createLineSplitter } from "./protocol";
-import { DISARMED_WATCHDOG, getWatchdogRemainingMs, armWatchdog, extendWatchdogLease } from "./watchdog";
+import { parseProcessActivity } from "./suspension";
+import { DISARMED_WATCHDOG, judgeLease, armWatchdog, extendWatchdogLease } from "./watchdog";
 
-test("I7: the watchdog kills an armed mysqld when its lease expires, and not before", () => {
+const getWatchdogRemainingMs = (watchdog, now) => judgeLease(watchdog, now).forMs;
+
+test("I7: the watchdog suspends mysqld when its lease expires, and kills it when that has lasted too long", () => {
+  const armed = { armed: true, until: 1_000, suspendMs: 3_000 };
+  expect(judgeLease(armed, 999)).toEqual({ mysqld: "run", forMs: 1 });
+  expect(judgeLease(armed, 1_000)).toEqual({ mysqld: "suspend", forMs: 3_000 });
+  expect(judgeLease(armed, 4_000)).toEqual({ mysqld: "kill" });
+});
+
+test.each([
+  ["S", false],
+  ["R", false],
+  ["T", true],
+  ["Z", true],
+])("reads state %s and the CPU time of a process whose name contains parentheses", (state, isStopped) => {
+  const stat = `7 (my) sqld) ${state} 1 7 7 0 -1 4194560 900 0 3 0 120 35 0 0 35 15 40 0`;
+  expect(parseProcessActivity(stat)).toEqual({ isStopped, ticks: 155 });
+});
+
+test("I7: for an older agent, the watchdog kills an armed mysqld when its lease expires, and not before", () => {
   const armed = armWatchdog(extendWatchdogLease(DISARMED_WATCHDOG, 1_000, 600), 1_100, 200);
   expect(getWatchdogRemainingMs(armed, 1_100)).toBe(500);
   expect(getWatchdogRemainingMs(armed, 1_599)).toBe(1);
-  expect(getWatchdogRemainingMs(armed, 1_600)).toBe(0);
-  expect(getWatchdogRemainingMs(armed, 9_999)).toBe(0);
+  expect(judgeLease(armed, 1_600)).toEqual({ mysqld: "kill" });
 });
 
 test("a heartbeat extends the lease and never shortens it", () => {

@@ -1,6 +1,6 @@
 /**
- * Decides when a writable mysqld must be killed because its agent has not renewed the lease (protocol.md,
- * Fencing; I7). Times are monotonic milliseconds.
+ * Decides when a writable mysqld must be suspended or killed because its agent has not renewed the lease
+ * (protocol.md, Fencing; I7). Times are monotonic milliseconds.
  *
  * Write safety does not depend on the watchdog, because the voters fence the primary. It limits how long a
  * stalled or dead agent can leave the primary's endpoint serving stale reads.
@@ -9,6 +9,8 @@ export interface LeaseWatchdog {
   readonly armed: boolean;
   /** When the lease expires. It has no effect while the watchdog is disarmed. */
   readonly until: number;
+  /** How long after `until` mysqld may stay suspended before it is killed. Defaults to 0. */
+  readonly suspendMs?: number;
 }
 
 export const DISARMED_WATCHDOG: LeaseWatchdog = { armed: false, until: 0 };
@@ -26,10 +28,17 @@ export function extendWatchdogLease(watchdog: LeaseWatchdog, now: number, forMs:
  */
 export function armWatchdog(watchdog: LeaseWatchdog, now: number, graceMs: number): LeaseWatchdog {
   if (watchdog.armed) return watchdog;
-  return { armed: true, until: Math.max(watchdog.until, now + graceMs) };
+  return { ...watchdog, armed: true, until: Math.max(watchdog.until, now + graceMs) };
 }
 
-/** Returns the time until mysqld must be killed, or undefined if the watchdog is disarmed. */
-export function getWatchdogRemainingMs(watchdog: LeaseWatchdog, now: number): number | undefined {
-  return watchdog.armed ? Math.max(0, watchdog.until - now) : undefined;
+/** What mysqld may do now, and for how long. A disarmed watchdog sets no limit. */
+export type WatchdogVerdict =
+  | { readonly mysqld: "run"; readonly forMs?: number }
+  | { readonly mysqld: "suspend"; readonly forMs: number }
+  | { readonly mysqld: "kill" };
+
+export function judgeLease({ armed, until, suspendMs = 0 }: LeaseWatchdog, now: number): WatchdogVerdict {
+  if (!armed) return { mysqld: "run" };
+  if (now < until) return { mysqld: "run", forMs: until - now };
+  return now < until + suspendMs ? { mysqld: "suspend", forMs: until + suspendMs - now } : { mysqld: "kill" };
 }

@@ -133,6 +133,8 @@ export const RAFT_MESSAGE_SCHEMAS = {
      * while the member with that configuration lacks the GTID set.
      */
     config: maybe(CONFIGURATION),
+    /** The voter cannot help to elect a new leader soon (agent/raft/startWithTail.ts). */
+    cannotElect: maybe(booleanSchema),
   }),
   voteReply: objectSchema({
     type: literal("voteReply"),
@@ -182,6 +184,8 @@ export const RAFT_MESSAGE_SCHEMAS = {
     /** A recent GTID set of the leader. A member that has executed it has caught up. */
     held: maybe(stringSchema),
     turn: maybe(SWITCHOVER_PREPARATION),
+    /** The leader suspends mysqld if its lease expires, so it is worth waiting for (agent/raft/leaderStall.ts). */
+    canSuspend: maybe(booleanSchema),
   }),
 
   heartbeatReply: objectSchema({
@@ -218,7 +222,16 @@ export const RAFT_MESSAGE_SCHEMAS = {
     canVote: booleanSchema,
     /** Used for the replicas' EndpointSlice, never for safety. */
     health: HEALTH,
+    /** The follower has executed the elected set and could take over (agent/raft/laggingLeader.ts). */
+    canOpen: maybe(booleanSchema),
   }),
+
+  /**
+   * Asks a silent leader whether it still leads. It is sent only to leaders that report `canSuspend`, because
+   * agents before 0.5.0 reject it. Only a member that does not lead replies.
+   */
+  leaderQuery: objectSchema({ type: literal("leaderQuery"), ...ENVELOPE, term: countSchema }),
+  notLeader: objectSchema({ type: literal("notLeader"), ...ENVELOPE }),
 
   /** Renews only the lease, while a member waits for its disk. Agents before 0.4.0 reject both messages. */
   keepAlive: objectSchema({ type: literal("keepAlive"), ...ENVELOPE, term: countSchema, round: countSchema }),
@@ -234,7 +247,8 @@ export const RAFT_MESSAGE_SCHEMAS = {
     type: literal("timeoutNow"),
     ...ENVELOPE,
     term: countSchema,
-    cause: openEnumSchema<LeadershipTransferCause>(),
+    /** A leader that hands over before it has opened passes on the cause of its own election. */
+    cause: openEnumSchema<ElectionCause>(),
     /**
      * If present, the sender has voted for the recipient in the next term, provided that it has these
      * transactions.

@@ -9,6 +9,8 @@ export type InjectedBugName =
   | "readsBeforeStop"
   | "skipsBarrier"
   | "skipsFence"
+  | "skipsSuspension"
+  | "resumesOnStepDown"
   | "armsWithoutSemisync"
   | "followsWithoutComparing"
   | "repointsAtRest"

@@ -77,6 +77,7 @@ export function simulateMysqldAction(
 const buildReadyEvent = (mysqld: SimulatedMysqld): MysqldActionEvent => ({
   type: "mysqldReady",
   received: mysqld.received.text(),
+  executed: mysqld.executedText,
   serverUuid: mysqld.volume.uuid,
 });
 
@@ -109,7 +110,7 @@ function* stopReceiver(
   mysqld.receiver = undefined;
   yield random.between(0.2, 2);
   const received = bugs.has("readsBeforeStop") ? early : mysqld.received.text();
-  return [{ type: "receiverStopped", term, received }];
+  return [{ type: "receiverStopped", term, received, executed: mysqld.executedText }];
 }
 
 function* readReceived({ mysqld, random }: SimulatedActionHost, term: RaftTerm): SimulatedActionSteps {

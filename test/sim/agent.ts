@@ -47,6 +47,13 @@ export interface SimulatedAgentHost {
   /** `to` is a member ID or an instance name. */
   send(to: string, message: RaftMessage): void;
   renewLease(untilTrue: number): void;
+  suspendMysqld(): void;
+  /** Calls back with the voters whose agent is listening, and those whose machine refuses the connection. */
+  probe(
+    voters: readonly string[],
+    timeoutMs: number,
+    done: (listening: string[], refusing: string[]) => void,
+  ): void;
   setWatchdog(armed: boolean): void;
   publish(term: number): void;
   setGate(open: boolean): void;
@@ -177,6 +184,14 @@ export class SimulatedAgent {
         return false;
       case "lease":
         host.renewLease(this.trueTime(action.until));
+        return false;
+      case "suspend":
+        host.suspendMysqld();
+        return false;
+      case "probeVoters":
+        host.probe(action.voters, action.timeoutMs, (listening, refusing) =>
+          this.post({ type: "votersProbed", silentSince: action.silentSince, listening, refusing }),
+        );
         return false;
       case "watchdog":
         if (action.armed) return this.pause(host.random.between(0.2, 3), () => host.setWatchdog(true));

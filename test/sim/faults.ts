@@ -42,6 +42,10 @@ export type SimulatedFaultKind =
   | "emptyData"
   | "loseSemiSync"
   | "clockStandsStill"
+  | "backlog"
+  | "backlogAndCrash"
+  | "freezeLeader"
+  | "cutAll"
   | MembershipFault;
 
 export interface SimulatedFault {
@@ -126,19 +130,28 @@ export function generateSimulatedFaults(
     ...(isNew ? (["emptyData", "loseSemiSync", "clockStandsStill"] as const) : []),
   ];
   const later = kinds.map((kind, n) => drawRareFault(kind, new SeededRandom(seed + n), { members, spanMs }));
-  return [...faults, ...later.flat()].sort((a, b) => a.at - b.at);
+  const stalls = (isNew ? LAG_AND_STALL_KINDS : []).map((kind, n) =>
+    drawRareFault(kind, new SeededRandom(seed + kinds.length + n), { members, spanMs, odds: 1 / 5 }),
+  );
+  return [...faults, ...later.flat(), ...stalls.flat()].sort((a, b) => a.at - b.at);
 }
 
+const LAG_AND_STALL_KINDS = ["backlog", "backlogAndCrash", "freezeLeader", "cutAll"] as const;
+
 /**
- * Adds the fault to one schedule in twelve. It uses a separate generator, so that a seed's other faults stay
+ * By default, adds the fault to one schedule in twelve. It uses a separate generator, so that a seed's other faults stay
  * the same.
  */
 function drawRareFault(
   kind: SimulatedFaultKind,
   random: SeededRandom,
-  { members, spanMs }: { readonly members: number; readonly spanMs: number },
+  {
+    members,
+    spanMs,
+    odds = 1 / 12,
+  }: { readonly members: number; readonly spanMs: number; readonly odds?: number },
 ): SimulatedFault[] {
-  if (!random.odds(1 / 12)) return [];
+  if (!random.odds(odds)) return [];
   return [
     { at: random.between(0, spanMs), kind, member: random.int(members), ms: random.between(200, 2_500) },
   ];
@@ -160,7 +173,7 @@ export function injectSimulatedFault(
 ): void {
   const { clock, network, members, names } = sim;
   const leader = members.find(({ name }) => name === sim.judge.newest.member);
-  const atLeader = kind === "killLeaderMysqld" || kind === "isolateLeader" || kind === "transfer";
+  const atLeader = ["killLeaderMysqld", "isolateLeader", "transfer", "freezeLeader"].includes(kind);
   const member = (atLeader ? leader : undefined) ?? members[index % members.length];
   if (member === undefined) return;
   const others = names.filter((name) => name !== member.name);
@@ -219,8 +232,17 @@ export function injectSimulatedFault(
     case "losePower":
       return tryReserveDataLoss(sim, member) ? cutPower(sim, member, ms) : undefined;
     case "suspend": // The whole machine stops for a while.
-      member.stalledUntil = member.mysqld.stoppedUntil = clock.now + ms;
-      return;
+      return member.freeze(ms);
+    case "freezeLeader": // Some stalls are ridden out and others are not.
+      return member.freeze(1.5 * ms);
+    case "cutAll":
+      network.cutOff(names);
+      return clock.after(1.5 * ms, () => network.heal());
+    case "backlog":
+      return member.startBacklog(4 * ms);
+    case "backlogAndCrash": // Every member but the target lags, and then the primary's mysqld dies.
+      for (const name of others) sim.member(name).startBacklog(4 * ms);
+      return clock.after(ms / 2, () => leader?.killMysqld("SIGKILL"));
     case "clockJump":
       sim.clocksJumped = true;
       return member.agent?.shiftClock(ms);

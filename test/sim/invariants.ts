@@ -21,6 +21,7 @@ interface AcknowledgedCommit {
   readonly clusterId: string;
   readonly tx: SimulatedTransaction;
   readonly member: string;
+  readonly memberId: string;
   /** The commit did not wait for a replica. It may be lost, but an event must then report it. */
   readonly isLossy: boolean;
 }
@@ -292,7 +293,7 @@ export class InvariantChecker {
     const { term, clusterId } = this.openedAs.get(member) ?? { ...NONE, clusterId: durable.clusterId };
     const config = durable.clusterId === clusterId ? durable.config : undefined;
     const isLossy = config?.lossy === true;
-    this.acknowledged.push({ clusterId, tx, member, isLossy });
+    this.acknowledged.push({ clusterId, tx, member, memberId: durable.memberId, isLossy });
     const k = config?.k ?? 0;
     if (ackers.length < k)
       this.fail("I5", `${member} returns OK for ${tx.gtid} with ${ackers.length} of ${k} acknowledgements`);
@@ -386,9 +387,11 @@ export class InvariantChecker {
       ({ tx, clusterId }) => clusterId === this.truth.clusterId() && !reference.holds(tx),
     );
     this.lost = gone.length;
-    for (const { tx, member, isLossy } of gone) {
+    for (const { tx, member, memberId, isLossy } of gone) {
       if (!isLossy) this.fail("I1", `${tx.gtid}, acknowledged on ${member}, is missing after settling`);
-      if (!this.truth.isReportedDiscarded(tx))
+      // A member that was removed together with its volume has nothing left to report.
+      const hasVolume = this.truth.durable(member).memberId === memberId;
+      if (hasVolume && !this.truth.isReportedDiscarded(tx))
         this.fail("I1", `${tx.gtid}, acknowledged on ${member}, was lost, but no event reports it`);
     }
     for (const member of members) {

@@ -1,6 +1,6 @@
 /** A simulated pod: its volume, mysqld, agent and supervisor. */
 import { getInstanceName } from "../../api/kinds/names";
-import { createDurableRaftState } from "../../agent/raft";
+import { createDurableRaftState, STALL_TOLERANCE_MS } from "../../agent/raft";
 import type {
   DurableRaftState,
   RaftEvent,
@@ -35,13 +35,17 @@ export interface SimulatedMemberHost extends SimulatedReplicationHost {
   readonly foreign: SimulatedTransaction[];
   readonly began: ((member: SimulatedMember, verb: MysqldActionName) => void) | undefined;
   send(from: string, to: string, message: RaftMessage): void;
+  /** Returns the result of a TCP handshake and the time that it takes, or undefined if there is no response. */
+  handshake(from: string, to: string): { readonly isListening: boolean; readonly ms: number } | undefined;
   publish(member: string, term: number): void;
   traceStep(member: SimulatedMember, event: RaftEvent, before: RaftState, step: RaftStepResult): void;
   assertLeases(): void;
 }
 
-/** The supervisor kills mysqld this long after the lease expires. The agent should fence it first. */
+/** The supervisor acts this long after the lease expires. The agent should act first. */
 const WATCHDOG_GRACE_MS = 30;
+
+const BACKLOG_POLL_MS = 20;
 
 export class SimulatedMember {
   durable: DurableRaftState;
@@ -55,6 +59,8 @@ export class SimulatedMember {
   slowWriteMs: readonly [number, number] = [50, 600];
   failingUntil = 0;
   hangingUntil = 0;
+  /** The period during which the applier is busy with one long transaction. */
+  backlog = { from: 0, until: 0 };
   /** Actions that always fail on this member, regardless of the schedule. */
   readonly failing = new Set<MysqldActionName>();
   gateOpen = false;
@@ -69,6 +75,10 @@ export class SimulatedMember {
   held: RaftIntentEvent | undefined;
   ending = false;
   leaseUntil = -Infinity;
+  /** False for a supervisor of an earlier release, which kills mysqld when the lease expires. */
+  canSuspend = true;
+  /** The agent that renewed the lease. The watchdog suspends mysqld only while that agent is alive. */
+  private leaseHolder: SimulatedAgent | undefined;
   private armed = false;
   private armedAt = 0;
   private nonce = 1;
@@ -76,7 +86,8 @@ export class SimulatedMember {
   /** mysqld returns OK without waiting for acknowledgements. */
   private hasLostSemiSync = false;
   private readonly clockRate: number;
-  private readonly applyMs: number;
+  /** The time that the applier needs for a few transactions. */
+  applyMs: number;
 
   constructor(
     readonly name: string,
@@ -89,6 +100,7 @@ export class SimulatedMember {
     this.applyMs = random.odds(0.15) ? random.between(5, 30) : random.between(0.2, 2);
     this.durable = createDurableRaftState(`${name}.n1`);
     this.mysqld = new SimulatedMysqld(name, new SimulatedVolume(random.uuid()), {
+      now: () => sim.clock.now,
       isDiskFull: () => this.fullUntil > sim.clock.now,
       prepareRecovery: () =>
         this.durable.recoverable === true && !sim.bugs.has("keepsLogsAfterPowerLoss")
@@ -145,6 +157,7 @@ export class SimulatedMember {
       mysqld: mysqld.up ? "running" : "down",
       writable,
       unsafeData: this.mysqld.volume.unsafe,
+      canSuspend: this.canSuspend,
     });
     if (this.held === undefined) this.postIntent();
     else this.agent?.post(this.held);
@@ -162,6 +175,7 @@ export class SimulatedMember {
     this.agent.kill();
     this.agent = undefined;
     this.gateOpen = false;
+    if (this.mysqld.isSuspended) this.killMysqld("watchdog");
     this.sim.clock.after(restartMs, () => this.startAgent());
   }
 
@@ -275,10 +289,19 @@ export class SimulatedMember {
   private renewLease(until: number): void {
     // Like the supervisor, the model shortens only an unlimited lease.
     this.leaseUntil = this.armed && this.leaseUntil < Infinity ? Math.max(this.leaseUntil, until) : until;
+    this.leaseHolder = this.agent;
+    if (until > this.sim.clock.now) this.mysqld.isSuspended = false;
     this.scheduleWatchdog();
   }
 
+  private suspendMysqld(): void {
+    if (this.mysqld.isSuspended || !this.mysqld.up) return;
+    this.sim.trace?.(`${this.name} mysqld is suspended`);
+    this.mysqld.isSuspended = !this.sim.bugs.has("skipsSuspension");
+  }
+
   private setWatchdog(armed: boolean): void {
+    if (!armed && this.mysqld.isSuspended) this.killMysqld("disarmed while suspended");
     this.armed = armed && this.mysqld.up;
     this.armedAt = this.sim.clock.now;
     this.scheduleWatchdog();
@@ -290,8 +313,25 @@ export class SimulatedMember {
       Math.max(this.leaseUntil, this.armedAt + 50, this.frozenUntil) + WATCHDOG_GRACE_MS;
     this.sim.clock.at(endsAt(), () => {
       if (!this.armed || endsAt() > this.sim.clock.now) return;
-      this.killMysqld("watchdog");
+      if (!this.canSuspend || this.leaseHolder?.alive !== true) return this.killMysqld("watchdog");
+      this.suspendMysqld();
+      const expiredAt = endsAt();
+      this.sim.clock.after(STALL_TOLERANCE_MS, () => {
+        if (this.armed && endsAt() === expiredAt) this.killMysqld("watchdog");
+      });
     });
+  }
+
+  private probe(...[voters, timeoutMs, done]: Parameters<SimulatedAgentHost["probe"]>): void {
+    const results = voters.map((id) => ({
+      id,
+      ms: Infinity,
+      ...this.sim.handshake(this.name, getInstanceName(id)),
+    }));
+    const list = (isListening: boolean): string[] =>
+      results.filter((one) => one.ms <= timeoutMs && one.isListening === isListening).map(({ id }) => id);
+    const slowestMs = Math.max(0, ...results.map(({ ms }) => ms));
+    this.sim.clock.after(Math.min(slowestMs, timeoutMs), () => done(list(true), list(false)));
   }
 
   // ------------------------------------------------------------ applier
@@ -300,13 +340,28 @@ export class SimulatedMember {
   wakeApplier(): void {
     if (this.applying) return;
     this.applying = true;
-    this.sim.clock.after(this.applyMs, () => {
+    this.sim.clock.after(this.hasBacklog ? BACKLOG_POLL_MS : this.applyMs, () => {
       this.applying = false;
       const { mysqld } = this;
       if (!mysqld.up || !mysqld.applier || mysqld.volume.relay.length === 0) return;
-      if (mysqld.stoppedUntil <= this.sim.clock.now && !mysqld.full) mysqld.apply(4);
+      if (mysqld.stoppedUntil <= this.sim.clock.now && !mysqld.full && !this.hasBacklog) mysqld.apply(4);
       this.wakeApplier();
     });
+  }
+
+  /** The applier finishes no transaction for `ms`, as with an ALTER TABLE or a table without a key. */
+  startBacklog(ms: number): void {
+    const { now } = this.sim.clock;
+    this.backlog = { from: now, until: now + ms };
+  }
+
+  private get hasBacklog(): boolean {
+    return this.backlog.until > this.sim.clock.now;
+  }
+
+  /** Suspends the agent and mysqld together, as the cgroup freezer does. The kernel keeps running. */
+  freeze(ms: number): void {
+    this.stalledUntil = this.mysqld.stoppedUntil = this.sim.clock.now + ms;
   }
 
   // ------------------------------------------------------------ agent inputs and outputs
@@ -323,10 +378,12 @@ export class SimulatedMember {
     const { mysqld, agent } = this;
     if (agent === undefined || !mysqld.up || agent.port.ownsMysqld) return;
     const serving = !mysqld.offline && mysqld.receiver !== undefined;
-    const lagMs = mysqld.volume.relay.length * 2;
+    const { length } = mysqld.volume.relay;
+    const lagMs = length > 0 && this.hasBacklog ? this.sim.clock.now - this.backlog.from : length * 2;
     agent.post({
       type: "observed",
       received: mysqld.received.text(),
+      executed: mysqld.executedText,
       health: { serving, lagMs, address: this.name },
     });
   }
@@ -367,6 +424,8 @@ export class SimulatedMember {
       onPersisted: (durable) => this.store(durable),
       send: (to, message) => sim.send(name, to, message),
       renewLease: (until) => this.renewLease(until),
+      suspendMysqld: () => this.suspendMysqld(),
+      probe: (...request) => this.probe(...request),
       setWatchdog: (armed) => this.setWatchdog(armed),
       publish: (term) => sim.publish(name, term),
       setGate: (open) => (this.gateOpen = open),
@@ -375,6 +434,8 @@ export class SimulatedMember {
       onStep: (_agent, event, before, step) => {
         sim.traceStep(this, event, before, step);
         judge.checkStep(name, before, step[0]);
+        const hasSteppedDown = before.role.role === "leader" && step[0].role.role !== "leader";
+        if (hasSteppedDown && sim.bugs.has("resumesOnStepDown")) mysqld.isSuspended = false;
         sim.assertLeases();
       },
     };

@@ -9,6 +9,7 @@ import { countGtids, parseGtidSet, unionGtidSets, formatGtidSet } from "../../ap
 import type { ClusterSimulationOptions } from "./simulation";
 import { POWER_LOSS_MUTANTS } from "./mutants.powerLoss";
 import { SWITCHOVER_MUTANTS } from "./mutants.switchover";
+import * as availability from "./scenarios.availability";
 import * as membership from "./mutants.membership";
 import * as membershipScenarios from "./scenarios.membership";
 import * as scenarios from "./scenarios";
@@ -98,6 +99,22 @@ const skipsSwitchoverCatchUp = (state: RaftState, event: RaftEvent): readonly [R
   event.type === "quiesced" ? { ...event, executed: "" } : event,
 ];
 
+/** Never stops trying to renew an expired lease. */
+const renewsForever = (state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] => [
+  state.role.role === "leader" && event.type === "timer"
+    ? { ...state, role: { ...state.role, leaseRenewedAt: Number.MAX_SAFE_INTEGER } }
+    : state,
+  event,
+];
+
+/** Assumes that every follower has executed the elected set. */
+const handsOverToAnyVoter = (state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] => [
+  state,
+  event.type === "message" && event.message.type === "heartbeatReply"
+    ? { ...event, message: { ...event.message, canOpen: true } }
+    : event,
+];
+
 export const RAFT_MUTANTS: readonly RaftMutant[] = [
   buildMutant(
     "readsBeforeStop",
@@ -108,6 +125,20 @@ export const RAFT_MUTANTS: readonly RaftMutant[] = [
   ...POWER_LOSS_MUTANTS,
   buildMutant("skipsBarrier", "I5"),
   buildMutant("skipsFence", "I7: the old primary keeps serving"),
+  buildMutant("skipsSuspension", "I7: mysqld serves without a lease", availability.lateWakeUpScenario),
+  buildMutant("resumesOnStepDown", "I7: a replaced primary serves again", availability.lateWakeUpScenario),
+  {
+    name: "renewsForever",
+    breaks: "availability: a one-way partition blocks every election",
+    scenario: availability.deafPrimaryScenario,
+    options: { core: core(renewsForever) },
+  },
+  {
+    name: "handsOverToAnyVoter",
+    breaks: "availability: a voter that cannot win or open is asked to take over",
+    scenario: availability.onlyLaggardHasLastCommitsScenario,
+    options: { core: core(handsOverToAnyVoter) },
+  },
   buildMutant("armsWithoutSemisync", "I5"),
   buildMutant("followsWithoutComparing", "I9"),
   buildMutant(

@@ -62,6 +62,8 @@ export interface PowerLossDamage {
 /** The GTID of a no-op statement reaches `mysql.gtid_executed` within this many transactions. */
 const GTID_TABLE_LAG = 10;
 
+const SUSPENSION_POLL_MS = 10;
+
 export type ClientCommitOutcome = "ok" | "unknown";
 export interface PendingClientCommit {
   readonly tx: SimulatedTransaction;
@@ -69,6 +71,7 @@ export interface PendingClientCommit {
 }
 
 export interface SimulatedMysqldHooks {
+  now(): number;
   isDiskFull(): boolean;
   /** Returns a new server UUID if the agent deletes the logs before this start. */
   prepareRecovery(): string | undefined;
@@ -89,8 +92,9 @@ export class SimulatedMysqld {
   k = 0;
   applier = false;
   receiver: ReplicaReceiverThread | undefined;
-  /** The process is suspended (SIGSTOP) until this true time. */
-  stoppedUntil = 0;
+  /** The supervisor has suspended the process until the lease is renewed. */
+  isSuspended = false;
+  private frozenUntil = 0;
   /** The union of the retrieved and executed sets. Commits that await acknowledgement are in neither. */
   received = new TransactionSet();
   readonly wires = new Set<BinlogDumpThread>();
@@ -108,6 +112,20 @@ export class SimulatedMysqld {
     public volume: SimulatedVolume,
     private readonly watcher: SimulatedMysqldHooks,
   ) {}
+
+  /** The process does not run before this true time. A suspension has no known end, so callers poll. */
+  get stoppedUntil(): number {
+    return Math.max(this.frozenUntil, this.isSuspended ? this.watcher.now() + SUSPENSION_POLL_MS : 0);
+  }
+
+  set stoppedUntil(until: number) {
+    this.frozenUntil = until;
+  }
+
+  get executedText(): string {
+    const { relay, binlog, committed } = this.volume;
+    return (relay.length === 0 ? this.received : TransactionSet.of(binlog.slice(0, committed))).text();
+  }
 
   get waiting(): number {
     return this.volume.binlog.length - this.volume.committed;
@@ -167,7 +185,7 @@ export class SimulatedMysqld {
   /** Simulates SIGKILL or a crash. Clients with waiting commits receive no result. */
   kill(): void {
     if (!this.up) return;
-    this.up = false;
+    this.up = this.isSuspended = false;
     this.disconnectClients();
     this.semisync = this.applier = false;
     this.receiver?.stop();

@@ -9,11 +9,18 @@ export class SimulatedNetwork {
   lateness = 0;
   /** The maximum normal delay. One message in a hundred takes ten times as long. */
   delayMs = 4;
+  /** The one-way delay that distance adds to every message. */
+  distanceMs = 0;
 
   constructor(private readonly random: SeededRandom) {}
 
   block(from: string, to: string): void {
     this.blocked.add(`${from}>${to}`);
+  }
+
+  /** Blocks every direction between these members. */
+  cutOff(names: readonly string[]): void {
+    for (const from of names) for (const to of names) if (from !== to) this.block(from, to);
   }
 
   heal(): void {
@@ -26,7 +33,7 @@ export class SimulatedNetwork {
 
   delay(): number {
     const usual = this.random.between(0.2, this.delayMs);
-    return this.random.odds(0.01) ? usual * 10 : usual;
+    return this.distanceMs + (this.random.odds(0.01) ? usual * 10 : usual);
   }
 
   /** Returns the delay of each copy of a message that will arrive, or none if the message is lost. */

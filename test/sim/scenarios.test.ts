@@ -1,5 +1,6 @@
 /** A scenario for every failure branch in protocol.md, each with a fixed seed and fixed faults. */
 import { describe, expect, test } from "vitest";
+import { STALL_TOLERANCE_MS } from "../../agent/raft";
 import { simulateHealthyCluster, requireWritableLeader, hasLeaderOtherThan } from "./healthyCluster";
 import { removeLongTimeoutVotersScenario } from "./scenarios.membership";
 import type { SimulatedMember } from "./member";
@@ -130,7 +131,7 @@ describe("elections", () => {
     for (const { name } of followers) sim.network.block(name, leader.name);
     sim.runUntil(
       "the leader steps down",
-      sim.tuning.leaseMs + 300,
+      STALL_TOLERANCE_MS + 300,
       () => leader.agent?.state.role.role === "follower",
     );
     sim.runUntil("a new leader accepts writes", 4_000, hasLeaderOtherThan(sim, leader));
@@ -379,10 +380,10 @@ describe("a machine that is short of CPU", () => {
   });
 
   test("a leader whose heartbeats were never late gets no extended timeout", () => {
-    const { sim, leader } = simulateHealthyCluster();
+    const { sim, leader, followers } = simulateHealthyCluster();
     sim.wantedTuning = sim.tuningFor(2_000);
     sim.run(SETTLED_MS);
-    stall(sim, leader, 1.5);
-    sim.runUntil("a new leader accepts writes", 2_000, hasLeaderOtherThan(sim, leader));
+    for (const { name } of followers) sim.network.cutOff([leader.name, name]);
+    sim.runUntil("a new leader accepts writes", 2_700, hasLeaderOtherThan(sim, leader));
   });
 });

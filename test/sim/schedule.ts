@@ -17,8 +17,8 @@ const FIRST_PRIMARY_MS = 20_000;
 const SPAN_MS = 4_500;
 /**
  * Seeds up to this one are recorded in docs/figures/simulation.json and must keep their schedules. Higher
- * seeds also lose semi-sync and data directories, may have a second round of faults, and check every lease
- * after every step.
+ * seeds also lose semi-sync and data directories, have long backlogs and short stalls, may have a second round
+ * of faults, and check every lease after every step.
  */
 export const LAST_RECORDED_SEED = 413_750;
 /** protocol.md promises about a second. Exceeding this limit indicates a hang. */
@@ -67,6 +67,9 @@ export function runFaultSchedule(seed: number, options: Options = {}): FaultSche
   const sim = new ClusterSimulation({ ...options, seed, shape });
   const isNew = seed > LAST_RECORDED_SEED;
   sim.isWatched = isNew;
+  // In every fourth schedule, some pods still run the supervisor of an earlier release.
+  for (const [index, member] of sim.members.entries())
+    member.canSuspend = seed % 4 !== 0 || (seed >> (2 + index)) % 2 === 0;
   const faults = options.faults ?? [
     ...generateSimulatedFaults(random, sim.names.length, { spanMs: SPAN_MS, isNew }),
     ...(isNew ? drawSecondRound(new SeededRandom(seed ^ 0x2_5eed), sim.names.length) : []),

@@ -37,7 +37,7 @@ test("I1-I12 and liveness hold over fixed schedules", () => {
   const { acknowledged, terms } = expectSchedulesToPass(1, BASIC_SCHEDULES);
   // The schedules must be meaningful: writes succeed, and the leader changes in most of them.
   expect(acknowledged).toBeGreaterThan(BASIC_SCHEDULES * 50);
-  expect(terms).toBeGreaterThan(BASIC_SCHEDULES * 2);
+  expect(terms).toBeGreaterThan(BASIC_SCHEDULES * 1.75);
 });
 
 test("the invariants and liveness hold over the harder schedules above the recorded seeds", () => {

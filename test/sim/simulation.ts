@@ -275,6 +275,16 @@ export class ClusterSimulation implements SimulatedReplicationHost {
       this.clock.after(delay, () => this.network.canReach(from, name) && target.receive(message));
   }
 
+  /** The kernel completes the handshake even if the agent is stalled. */
+  handshake(from: string, to: string): { readonly isListening: boolean; readonly ms: number } | undefined {
+    const { network } = this;
+    const target = this.byName.get(to);
+    const [there] = network.drawDeliveryDelays(from, to);
+    const [back] = network.drawDeliveryDelays(to, from);
+    if (target?.podUp !== true || there === undefined || back === undefined) return undefined;
+    return { isListening: target.agent !== undefined, ms: there + back };
+  }
+
   /** Updates the slice with optimistic concurrency, unless it already has a higher term. */
   publish(member: string, term: number, as = this.member(member).durable): void {
     const { random, clock } = this;
@@ -301,7 +311,13 @@ export class ClusterSimulation implements SimulatedReplicationHost {
     const open = this.members.filter(({ agent, mysqld, durable }) => {
       const role = agent?.state.role;
       const ours = durable.clusterId === this.controller.clusterId;
-      return ours && role?.role === "leader" && role.phase === "open" && mysqld.openForWrites;
+      return (
+        ours &&
+        role?.role === "leader" &&
+        role.phase === "open" &&
+        mysqld.openForWrites &&
+        !mysqld.isSuspended
+      );
     });
     return open.length === 1 ? open[0] : undefined;
   }

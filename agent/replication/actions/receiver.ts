@@ -19,7 +19,8 @@ export const stopReplicationReceiver: MysqldActionHandler<"stopReceiver"> = asyn
     awaits !== undefined && containsGtidText(sets.executed, awaits) && !hasUnappliedTransactions(sets);
   if (awaits !== undefined) context.server.hasOpenTurn = false;
   context.server.wholeIn = isCaughtUp && !findSiteChannelRow(read[0] ?? []) ? context.term : undefined;
-  return { type: "receiverStopped", term: context.term, received: computeReceivedGtids(sets) };
+  const { executed } = sets;
+  return { type: "receiverStopped", term: context.term, received: computeReceivedGtids(sets), executed };
 };
 
 export const readReceivedGtids: MysqldActionHandler<"readReceived"> = async (context) => {

@@ -31,10 +31,11 @@ async function stopAppliers(server: MysqldServer): Promise<void> {
     await session.query(`${STOP_APPLIER_SQL} FOR CHANNEL ''`, STOP_TIMEOUT_MS);
 }
 
-/** Reports the received GTIDs and the server UUID. */
+/** Reports the GTID sets and the server UUID. */
 export async function buildMysqldReadyEvent(server: MysqldServer): Promise<MysqldActionEvent> {
   const session = server.session("observe");
-  const received = computeReceivedGtids(await server.readGtidSets(session));
+  const sets = await server.readGtidSets(session);
+  const received = computeReceivedGtids(sets);
   const { uuid } = await session.row("SELECT @@global.server_uuid uuid");
-  return { type: "mysqldReady", received, serverUuid: String(uuid) };
+  return { type: "mysqldReady", received, executed: sets.executed, serverUuid: String(uuid) };
 }
