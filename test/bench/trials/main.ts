@@ -11,7 +11,8 @@
  * - CATCH_UP_DELAY=20ms: sets spec.failover.catchUpDelay.
  *
  * Writes each trial to out/failover-raw.jsonl and the summary to out/failover.json. Also updates
- * docs/figures/failover*, unless those files come from a much longer run.
+ * docs/figures/failover*, unless those files come from a much longer run. After an unexpected election, the
+ * members' logs are kept in out/failover-elections/.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -38,6 +39,7 @@ import {
   formatTextTable,
 } from "../../kit/command/terminal";
 import { FailoverTrialClients } from "./clients";
+import { keepMemberLogs } from "./memberLogs";
 import { PorpoiseTrialCluster } from "./porpoise";
 import { FailoverTrialLog, type FailoverTrialRecord } from "./trialLog";
 import { formatTrialCsv, parseTrialCsv } from "./csv";
@@ -234,6 +236,12 @@ async function runAndRecordTrial(
     lastLeaderships.set(subject.name, after);
     raws.add({ ...raw, falseFailovers: raw.falseFailovers + between });
     printTrial(raws, pair, raw, targets);
+    if (raw.falseFailovers + between > 0)
+      await keepElectionLogs(
+        subject,
+        pair,
+        `unexpected elections: ${between} before the fault at ${raw.at}, ${raw.falseFailovers} after it`,
+      );
     return true;
   } catch (cause) {
     lastLeaderships.delete(subject.name);
@@ -243,8 +251,19 @@ async function runAndRecordTrial(
     const failed = getFirstErrorLine(cause);
     raws.add({ ...pair, at, commit: plan.commit, cycleMs: Date.now() - began, ...none, failed });
     printProgressLine(`${formatTrialKey(pair)}: failed: ${failed}`);
+    if (unexplained > 0) await keepElectionLogs(subject, pair, cause);
     return false;
   }
+}
+
+async function keepElectionLogs(
+  subject: FailoverTrialCluster,
+  { row }: ScheduledTrial,
+  cause: unknown,
+): Promise<void> {
+  if (!(subject instanceof PorpoiseTrialCluster)) return;
+  const folder = await keepMemberLogs(subject.ref, join("failover-elections", row), cause);
+  printProgressLine(`the members' logs of the unexpected election are in ${folder}`);
 }
 
 function printTrial(
