@@ -201,6 +201,9 @@ bench-failover: $(DEPS) ## Measure the downtime of each fault, compared with Gro
 	@$(TSX) test/bench/trials/main.ts
 	@test "$(FORMS)" = none -o "$(KEEP)" = 1 || $(TSX) test/bench/topologies.ts failover
 
+bench-incidents: $(DEPS) ## Measure failovers with lagging replicas, stalls and CPU contention, compared with a release ## N=10 BASELINE_N=3 BASELINE=72e30824 ROWS=2,6 BUILDS=current|baseline|both BACKLOG_S=10 RESUME=1
+	@$(TSX) test/bench/incidents/main.ts
+
 bench-cost: $(DEPS) ## Compare throughput, commit latency and idle load with plain MySQL and Group Replication ## FORMS=none skips topologies and proxies
 	@$(TSX) test/bench/cost/main.ts
 	@test "$(FORMS)" = none || $(TSX) test/bench/topologies.ts cost

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findMissingAptPackages } from "../scripts/lib/apt";
 import { parseContainerdTasks } from "./containers";
-import { buildPartitionRules, matchesProcessName } from "./faults";
+import { buildPartitionRules, findCgroupFreezer, matchesProcessName } from "./faults";
 import { parsePodReference } from "./kube";
 
 describe("matching a fault's target process by name", () => {
@@ -49,4 +49,12 @@ test("a pod reference without a namespace uses the default namespace", () => {
 test("only packages whose files are missing are installed", () => {
   expect(findMissingAptPackages(() => true)).toEqual([]);
   expect(findMissingAptPackages((file) => file !== "/usr/bin/mmdebstrap")).toEqual(["mmdebstrap"]);
+});
+
+test("a pod's freezer is found with cgroup v1 and v2, and no cgroup outside the sandbox is frozen", () => {
+  expect(findCgroupFreezer("6:freezer:/pp-node1/a\n0::/\n").file).toBe(
+    "/sys/fs/cgroup/freezer/pp-node1/a/freezer.state",
+  );
+  expect(findCgroupFreezer("0::/pp-node1/a\n").file).toBe("/sys/fs/cgroup/pp-node1/a/cgroup.freeze");
+  expect(() => findCgroupFreezer("6:freezer:/\n")).toThrow("does not belong to the sandbox");
 });

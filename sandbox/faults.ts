@@ -3,7 +3,15 @@
  * given as `name` (in the default namespace) or `namespace/name`. test/kit/faults/names.ts defines the fault
  * names that tests and reports use.
  */
-import { appendFileSync, existsSync, rmSync, statfsSync, statSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { getSandboxNode, getSandboxPaths } from "./config";
 import { findRunningPod, listContainerProcesses, type RunningPod } from "./containers";
@@ -63,6 +71,33 @@ export const freezePodProcess = (pod: string, name: ProcessName): Promise<Signal
 export const resumePodProcess = (pod: string, name: ProcessName): Promise<SignalledProcesses> =>
   killPodProcess(pod, name, "SIGCONT");
 
+/** A fault whose lookups are done, so that it can last for a precise time. */
+export interface PreparedFault {
+  readonly inject: () => Promise<void>;
+  readonly revert: () => Promise<void>;
+}
+
+/** Prepares to freeze all of a pod's containers with the cgroup freezer, which no process can detect or undo. */
+export async function preparePodFreeze(pod: string): Promise<PreparedFault> {
+  const processes = await listPodProcesses(pod);
+  if (processes.length === 0) throw new Error(`no process in pod ${pod}`);
+  const freezers = processes.map(({ pid }) => findCgroupFreezer(readFileSync(`/proc/${pid}/cgroup`, "utf8")));
+  const write = async (state: "frozen" | "thawed"): Promise<void> => {
+    for (const freezer of freezers) writeFileSync(freezer.file, freezer[state]);
+  };
+  return { inject: () => write("frozen"), revert: () => write("thawed") };
+}
+
+/** Returns the freezer's control file and its two values, from the contents of /proc/PID/cgroup. */
+export function findCgroupFreezer(cgroups: string): { file: string; frozen: string; thawed: string } {
+  const v1 = /^\d+:freezer:(.*)$/m.exec(cgroups)?.[1];
+  const path = v1 ?? /^0::(.*)$/m.exec(cgroups)?.[1];
+  if (!path?.startsWith("/pp-node")) throw new Error(`the cgroup ${path} does not belong to the sandbox`);
+  return v1 === undefined
+    ? { file: `/sys/fs/cgroup${path}/cgroup.freeze`, frozen: "1", thawed: "0" }
+    : { file: `/sys/fs/cgroup/freezer${path}/freezer.state`, frozen: "FROZEN", thawed: "THAWED" };
+}
+
 export async function listPodProcesses(pod: string): Promise<HostProcess[]> {
   return listContainerProcesses(await findRunningPod(pod));
 }
@@ -77,6 +112,14 @@ export async function deletePod(pod: string, options: { graceSeconds?: number } 
   const force = grace === 0 ? ["--force"] : [];
   const args = grace === undefined ? [] : [`--grace-period=${grace}`, ...force];
   await kubectl(["-n", namespace, "delete", "pod", name, "--wait=false", ...args]);
+}
+
+/** Requests a pod's eviction once. @throws if a disruption budget forbids it. */
+export async function evictPod(pod: string): Promise<void> {
+  const { namespace, name } = parsePodReference(pod);
+  const input = JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name, namespace } });
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`;
+  await kubectl(["create", "--raw", path, "-f", "-"], { input });
 }
 
 /** Disconnects a node without closing any connection. Its pods keep running and can reach each other. */
@@ -131,6 +174,24 @@ export function buildPartitionRules(direction: PodPartition["direction"], peer?:
   if (direction === "in") return [incoming];
   if (direction === "out") return [outgoing];
   return [incoming, outgoing];
+}
+
+/**
+ * Prepares to drop the packets that reach a pod from the given addresses, on every port or on one TCP port.
+ * Reverting it heals all of the pod's partitions.
+ */
+export async function prepareIncomingDrop(
+  pod: string,
+  sources: readonly string[],
+  port?: number,
+): Promise<PreparedFault> {
+  const { pausePid } = await findRunningPod(pod);
+  const match = port === undefined ? [] : ["-p", "tcp", "--dport", String(port)];
+  const rule = ["INPUT", "-s", sources.join(), ...match, "-j", "DROP"];
+  return {
+    inject: async () => void (await runInPodNetwork(pausePid, ["iptables", "-w", "-I", ...rule])),
+    revert: async () => void (await runInPodNetwork(pausePid, ["iptables", "-w", "-F"])),
+  };
 }
 
 export async function healPodPartitions(pod: string): Promise<void> {

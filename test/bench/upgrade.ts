@@ -37,6 +37,7 @@ import { sleep } from "../kit/waits";
 import { WriteLoadGenerator } from "../kit/clients/writers";
 import { loadHaproxyImage } from "../kit/proxy/image";
 import { waitForReadyProxyPods, observeProxyRollout, type ProxyRolloutStats } from "./proxyRollout";
+import { uninstallFromSandbox } from "./uninstall";
 
 const CLUSTER: ClusterRef = { namespace: "porpoise-upgrade", name: "shop" };
 const PROXIES = 2;
@@ -87,18 +88,10 @@ async function checkOut(commit: string, directory: string): Promise<void> {
   else await runHostCommand("npm", ["ci", "--no-audit", "--no-fund"], { cwd: directory, timeoutMs: 600_000 });
 }
 
-/**
- * Uninstalls Porpoise, because an older release must not be installed over a newer one. Fails if any cluster
- * exists other than one left by a previous run.
- */
+/** Fails if any cluster exists other than one left by a previous run. */
 async function uninstall(): Promise<void> {
   await deleteNamespace(CLUSTER.namespace);
-  const env = { KUBECONFIG: getSandboxPaths().kubeconfig };
-  await runHostCommand("npm", ["run", "--silent", "uninstall"], {
-    cwd: CHECKOUT_ROOT,
-    env,
-    timeoutMs: 180_000,
-  });
+  await uninstallFromSandbox(CHECKOUT_ROOT);
 }
 
 async function loadReleaseImages(checkout: string): Promise<void> {

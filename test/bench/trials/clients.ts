@@ -38,6 +38,12 @@ const MAX_RETRIES_PER_SECOND = 200;
  */
 const TLS_CURVES = "X25519:P-256:P-521:P-384";
 
+/** Replaces the sandbox's Service, for a cluster that runs on this machine's loopback addresses. */
+export interface DirectClientAccess {
+  readonly hosts: readonly string[];
+  readonly startClient: () => ChildProcess;
+}
+
 export class FailoverTrialClients {
   private errorText = "";
   private readonly totals: WriterTotals[] = [];
@@ -49,6 +55,7 @@ export class FailoverTrialClients {
   constructor(
     target: ClientConnectionOptions,
     readonly port: number = MYSQL_PORT,
+    direct?: DirectClientAccess,
   ) {
     const { host, ...access } = target;
     const idle: WriterAssignment = { run: "rest", writers: 0, log: "/dev/null" };
@@ -56,13 +63,13 @@ export class FailoverTrialClients {
       ...CLIENT_TIMING,
       ...access,
       ...idle,
-      hosts: [host],
+      hosts: direct?.hosts ?? [host],
       port,
       curves: process.env["CURVES"] || TLS_CURVES,
       logsConnections: true,
       maxMs: DAY_MS,
     };
-    this.child = getClientHost().startClient();
+    this.child = (direct ?? getClientHost()).startClient();
     this.child.stderr?.on("data", (chunk: Buffer) => (this.errorText += chunk.toString()));
     this.child.stdin?.on("error", () => undefined); // The failure is reported through the exit code.
     if (this.child.stdout) {
@@ -74,10 +81,15 @@ export class FailoverTrialClients {
   }
 
   /** Starts a run and waits until each writer has an acknowledged commit. Throws on timeout. */
-  async startRun(run: string, writers: number, deadlineMs = 30_000): Promise<void> {
+  async startRun(
+    run: string,
+    writers: number,
+    deadlineMs = 30_000,
+    load: Pick<WriterAssignment, "pauseMs" | "pool"> = {},
+  ): Promise<void> {
     const log = prepareWriteLogPath(run);
     this.tail = new LogTail(log);
-    this.send({ run, writers, log, retryMs: (writers * 1000) / MAX_RETRIES_PER_SECOND });
+    this.send({ run, writers, log, retryMs: (writers * 1000) / MAX_RETRIES_PER_SECOND, ...load });
     this.assignments++;
     await waitFor("every writer's first commit", { deadlineMs, everyMs: 25 }, () => {
       const wrote = new Set(

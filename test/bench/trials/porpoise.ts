@@ -70,10 +70,10 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
     return PorpoiseTrialCluster.attach(REF);
   }
 
-  /** Attaches to a three-member cluster that has already been applied. */
-  static async attach(ref: ClusterRef): Promise<PorpoiseTrialCluster> {
+  /** Attaches to a three-member cluster that has already been applied. A new one has no agents to update. */
+  static async attach(ref: ClusterRef, { isNew = false } = {}): Promise<PorpoiseTrialCluster> {
     await awaitQuorum(ref, READY_TIMEOUT_MS);
-    await waitForStableAgents(ref);
+    if (!isNew) await waitForStableAgents(ref);
     const host = await readServiceIp(ref.namespace, resourceNames.primaryService(ref.name));
     return new PorpoiseTrialCluster(ref, { host, ...(await readApplicationCredentials(ref)) });
   }
@@ -289,11 +289,11 @@ function listWritableAddresses(
   return pods.flatMap(({ instance, ip = "" }) => (writers.includes(instance) ? [ip] : [])).sort();
 }
 
-/** Returns a function that requests a switchover and lets the primary's agent choose the target. */
-async function prepareSwitchover(
+/** Returns a function that requests a switchover once and lets the primary's agent choose the target. */
+export async function prepareSwitchoverRequest(
   ref: ClusterRef,
   pod: InstancePodSnapshot,
-): Promise<() => Promise<InjectedFault>> {
+): Promise<() => Promise<{ status: number; body: string }>> {
   const secret = await readSecret(ref.namespace, resourceNames.agentSecret(ref.name));
   const options = {
     host: pod.ip,
@@ -306,7 +306,7 @@ async function prepareSwitchover(
     servername: `agent.${ref.name}.porpoise`,
     headers: { "content-type": "application/json" },
   };
-  const requestSwitchover = (): Promise<{ status: number; body: string }> =>
+  return () =>
     new Promise((done, fail) => {
       const call = request(options, (response) => {
         let body = "";
@@ -316,6 +316,14 @@ async function prepareSwitchover(
       call.on("error", fail);
       call.end(JSON.stringify({ reason: "measured" }));
     });
+}
+
+/** Returns a function that requests a switchover until the agent accepts it. */
+async function prepareSwitchover(
+  ref: ClusterRef,
+  pod: InstancePodSnapshot,
+): Promise<() => Promise<InjectedFault>> {
+  const requestSwitchover = await prepareSwitchoverRequest(ref, pod);
   return async () => {
     for (let tries = 1; ; tries++) {
       const at = Date.now();

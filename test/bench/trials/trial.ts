@@ -100,7 +100,7 @@ export async function runFailoverTrial(options: FailoverTrialOptions): Promise<F
 /** All clusters in the run. An endpoint change in one of them delays kube-proxy's updates for the others. */
 const subjects = new Set<FailoverTrialCluster>();
 
-async function waitForStableEndpoints(subject: FailoverTrialCluster): Promise<void> {
+export async function waitForStableEndpoints(subject: FailoverTrialCluster): Promise<void> {
   subjects.add(subject);
   await waitFor(
     "the Service endpoints to stop changing",
@@ -179,7 +179,7 @@ async function measureOutage(
  * all tables.
  */
 export async function verifyTrialData(
-  subject: FailoverTrialCluster,
+  subject: Pick<FailoverTrialCluster, "readMemberData">,
   written: readonly WriterRunLog[],
   checksums = false,
 ): Promise<DataConsistencyReport> {

@@ -28,8 +28,8 @@ export interface FailoverTrialRecord extends ScheduledTrial {
 }
 
 /** Without `resume`, an existing log is renamed and kept. */
-export class FailoverTrialLog {
-  private readonly lines: FailoverTrialRecord[];
+export class TrialLog<Trial> {
+  protected readonly lines: Trial[];
 
   constructor(
     private readonly path: string,
@@ -38,13 +38,20 @@ export class FailoverTrialLog {
     mkdirSync(dirname(path), { recursive: true });
     if (!resume && existsSync(path))
       renameSync(path, `${path}.${new Date().toISOString().replace(/\W/g, "")}`);
-    this.lines = existsSync(path) ? parseTrialLog(readFileSync(path, "utf8")) : [];
+    this.lines = existsSync(path) ? parseTrialLog<Trial>(readFileSync(path, "utf8")) : [];
   }
 
-  all(): readonly FailoverTrialRecord[] {
+  all(): readonly Trial[] {
     return this.lines;
   }
 
+  add(raw: Trial): void {
+    this.lines.push(raw);
+    appendFileSync(this.path, `${JSON.stringify(raw)}\n`);
+  }
+}
+
+export class FailoverTrialLog extends TrialLog<FailoverTrialRecord> {
   /** Counts the successful trials of a scenario on a cluster. */
   count(pair: ScheduledTrial): number {
     return this.lines.filter(
@@ -58,18 +65,13 @@ export class FailoverTrialLog {
     const good = own.findIndex(({ outageMs }) => outageMs !== undefined);
     return good < 0 ? own.length : good;
   }
-
-  add(raw: FailoverTrialRecord): void {
-    this.lines.push(raw);
-    appendFileSync(this.path, `${JSON.stringify(raw)}\n`);
-  }
 }
 
 /** Ignores the incomplete last line that a killed run can leave. */
-export function parseTrialLog(text: string): FailoverTrialRecord[] {
+export function parseTrialLog<Trial = FailoverTrialRecord>(text: string): Trial[] {
   return text.split("\n").flatMap((line) => {
     try {
-      return line === "" ? [] : [JSON.parse(line) as FailoverTrialRecord];
+      return line === "" ? [] : [JSON.parse(line) as Trial];
     } catch {
       return [];
     }

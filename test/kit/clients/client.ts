@@ -14,8 +14,10 @@ import tls from "node:tls";
 import { createConnection, type Connection, type QueryError } from "mysql2";
 import { WRITE_LOAD_TABLE } from "./member";
 import {
+  CLIENT_TIMEOUT_CODE,
   formatConnectionLogLine,
   formatWriteLogLine,
+  READ_ONLY_ERROR_CODE,
   type WriterConnectionEvent,
   type WriteLogEntry,
 } from "./outage";
@@ -30,6 +32,19 @@ export interface WriterAssignment {
   readonly log: string;
   /** The average delay before reconnecting. Defaults to 5. */
   readonly retryMs?: number;
+  /** Overrides the think time of the first assignment. */
+  readonly pauseMs?: number;
+  readonly pool?: ConnectionPoolSettings;
+}
+
+/**
+ * Makes the last writers behave like SQLAlchemy's pool with pre-ping: they replace a broken connection, but
+ * keep one on which a write failed with error 1290.
+ */
+export interface ConnectionPoolSettings {
+  /** How many of the writers belong to the pool. */
+  readonly connections: number;
+  readonly statementTimeoutMs: number;
 }
 
 /** The first input line. It includes the first assignment, which starts immediately. */
@@ -76,7 +91,7 @@ type Work = (connection: Connection) => Promise<Progress>;
 const jitter = (): number => 0.5 + Math.random();
 
 class TimeoutError extends Error {
-  readonly code = "DEADLINE";
+  readonly code = CLIENT_TIMEOUT_CODE;
 }
 
 /** Returns the result of a callback-style call, or throws TimeoutError. The call is not cancelled. */
@@ -96,7 +111,7 @@ function callWithTimeout<T>(
 
 /** These errors guarantee that the row was not written. */
 const DEFINITE_FAILURE_CODES = new Set([
-  "ER_OPTION_PREVENTS_STATEMENT",
+  READ_ONLY_ERROR_CODE,
   "ER_SERVER_OFFLINE_MODE",
   "ER_READ_ONLY_MODE",
   "ER_NO_SUCH_TABLE",
@@ -139,10 +154,27 @@ class WriterGroup {
   private async write(writer: number): Promise<void> {
     let seq = 0;
     await this.runWithReconnects(writer, async (connection) => {
-      await this.commit(connection, { writer, seq: ++seq });
-      await sleep(this.settings.pauseMs);
+      const since = Date.now();
+      await this.commit(connection, { writer, seq: ++seq }).catch((cause: unknown) => {
+        if (!this.getPool(writer) || getErrorCode(cause) !== READ_ONLY_ERROR_CODE) throw cause;
+        this.recordFailure(writer, cause, since);
+      });
+      await sleep(this.assignment.pauseMs ?? this.settings.pauseMs);
       return "more";
     });
+  }
+
+  /** Returns undefined if the writer does not belong to the pool. */
+  private getPool(writer: number): ConnectionPoolSettings | undefined {
+    const { pool, writers } = this.assignment;
+    return pool && writer >= writers - pool.connections ? pool : undefined;
+  }
+
+  private recordFailure(writer: number, cause: unknown, since: number): void {
+    const code = getErrorCode(cause);
+    this.errors[code] = (this.errors[code] ?? 0) + 1;
+    const at = Date.now();
+    this.logConnection({ writer, at, what: "failed", why: `${code} after ${at - since} ms` });
   }
 
   /** Commits one row. If an error leaves the outcome unknown, that is logged before the error is rethrown. */
@@ -169,7 +201,7 @@ class WriterGroup {
   private statementTimeoutMs(writer: number): number {
     const { statementTimeoutMs, reachTimeoutMs } = this.settings;
     const share = reachTimeoutMs === undefined ? 0 : writer / (2 * this.assignment.writers);
-    return statementTimeoutMs * (1 - share);
+    return this.getPool(writer)?.statementTimeoutMs ?? statementTimeoutMs * (1 - share);
   }
 
   // The write is synchronous, so acknowledged commits are in the log even if this process is killed.
@@ -194,15 +226,7 @@ class WriterGroup {
         this.logConnection({ writer: first, at: Date.now(), what: "greeted" });
         while (state === "more" && !this.ended) state = await work(connection);
       } catch (cause) {
-        const code = getErrorCode(cause);
-        this.errors[code] = (this.errors[code] ?? 0) + 1;
-        const now = Date.now();
-        this.logConnection({
-          writer: first,
-          at: now,
-          what: "failed",
-          why: `${code} after ${now - since} ms`,
-        });
+        this.recordFailure(first, cause, since);
         await sleep((this.assignment.retryMs ?? RETRY_MS) * jitter());
       } finally {
         connection.destroy();

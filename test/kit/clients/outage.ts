@@ -21,6 +21,11 @@ export interface WriterConnectionEvent {
   readonly why?: string;
 }
 
+/** The code of MySQL's error 1290, with which a read-only server rejects a write. */
+export const READ_ONLY_ERROR_CODE = "ER_OPTION_PREVENTS_STATEMENT";
+/** The code of a failure in which the writer itself stopped waiting. */
+export const CLIENT_TIMEOUT_CODE = "DEADLINE";
+
 /** The period from a fault until the cluster was healthy again, in epoch milliseconds. */
 export interface FaultTimeWindow {
   readonly from: number;

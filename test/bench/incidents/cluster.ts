@@ -1,0 +1,120 @@
+/** A sandbox cluster with default settings, which serves one trial after another. */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { createConnection, type Connection } from "mysql2/promise";
+import { parseDurationMs } from "../../../api/kinds/duration";
+import { resourceNames } from "../../../api/kinds/names";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { POD_PATHS } from "../../../api/wire/paths";
+import { resolvePodPathOnHost } from "../../../sandbox/faults";
+import { connectWithCredentials } from "../../kit/clients/member";
+import { applyCluster, deleteNamespace } from "../../kit/cluster/create";
+import { readCluster, readMemberStatuses, readSecret, type ClusterRef } from "../../kit/cluster/read";
+import type { InstancePodSnapshot } from "../../kit/cluster/snapshot";
+import { FailoverTrialClients } from "../trials/clients";
+import { PorpoiseTrialCluster } from "../trials/porpoise";
+import { assertProgramOfBuild, hashFile, type Build } from "./builds";
+
+export const CLUSTER: ClusterRef = { namespace: "bench-incidents", name: "shop" };
+export const RECOVERY_TIMEOUT_MS = 180_000;
+const CONNECT_TIMEOUT_MS = 10_000;
+
+export interface Member {
+  readonly pod: InstancePodSnapshot;
+  /** The pod as "namespace/name", the format that the fault injectors take. */
+  readonly key: string;
+  readonly ip: string;
+  readonly status: MemberStatus;
+}
+
+export interface MemberRoles {
+  readonly primary: Member;
+  readonly replicas: readonly Member[];
+}
+
+export class IncidentCluster {
+  readonly clients: FailoverTrialClients;
+  /** The host path of each pod's root directory, by pod UID. */
+  private readonly roots = new Map<string, string>();
+
+  private constructor(
+    readonly build: Build,
+    readonly subject: PorpoiseTrialCluster,
+    private readonly electionTimeoutMs: number,
+  ) {
+    this.clients = new FailoverTrialClients(subject.target);
+  }
+
+  /** Replaces any existing cluster. */
+  static async create(build: Build, topology: "raft" | "group"): Promise<IncidentCluster> {
+    await deleteNamespace(CLUSTER.namespace);
+    await applyCluster(CLUSTER, { topology, version: undefined });
+    const subject = await PorpoiseTrialCluster.attach(CLUSTER, { isNew: true });
+    const timeout = (await readCluster(CLUSTER))?.spec?.failover?.electionTimeout ?? "1s";
+    return new IncidentCluster(build, subject, parseDurationMs(timeout));
+  }
+
+  /** Stops the clients and the watches. The cluster keeps running. */
+  async close(): Promise<void> {
+    this.subject.close();
+    await this.clients.end();
+  }
+
+  /** Returns the members, sorted by name. Throws if one does not respond or runs another build. */
+  private async readMembers(): Promise<Member[]> {
+    const pods = await this.subject.listPods();
+    const statuses = await readMemberStatuses(pods);
+    return Promise.all(
+      pods.map(async (pod) => {
+        const status = statuses.get(pod.instance);
+        if (!status) throw new Error(`the agent of ${pod.instance} does not respond`);
+        const member = { pod, key: `${CLUSTER.namespace}/${pod.name}`, ip: pod.ip ?? "", status };
+        const supervisor = await this.resolvePath(member, join(POD_PATHS.bin, "supervisor.js"));
+        assertProgramOfBuild(this.build, pod.instance, "supervisor.js", hashFile(supervisor));
+        assertProgramOfBuild(this.build, pod.instance, "agent.js", status.bundle?.sha256);
+        return member;
+      }),
+    );
+  }
+
+  /** Waits until the cluster is healthy, and returns its members by role. */
+  async readRoles(): Promise<MemberRoles> {
+    const { primary: name } = await this.subject.waitUntilHealthy(RECOVERY_TIMEOUT_MS);
+    const members = await this.readMembers();
+    const primary = members.find(({ pod }) => pod.instance === name);
+    if (!primary) throw new Error(`the primary ${name} has no pod`);
+    return { primary, replicas: members.filter((member) => member !== primary) };
+  }
+
+  /** A replica persists a lengthened timeout before it uses it (protocol.md, Lease). */
+  async isTimeoutLengthened({ replicas }: MemberRoles): Promise<boolean> {
+    for (const member of replicas) {
+      const file = await this.resolvePath(member, join(POD_PATHS.agentState, "state.json"));
+      const { durable } = JSON.parse(readFileSync(file, "utf8")) as { durable: { patienceMs?: number } };
+      if ((durable.patienceMs ?? 0) > this.electionTimeoutMs) return true;
+    }
+    return false;
+  }
+
+  /** Connects directly to a member as the application. */
+  connect({ ip }: Member): Promise<Connection> {
+    return connectWithCredentials(this.subject.target, ip, CONNECT_TIMEOUT_MS);
+  }
+
+  async connectAsRoot(member: Member): Promise<Connection> {
+    const { password } = await readSecret(CLUSTER.namespace, resourceNames.rootSecret(CLUSTER.name));
+    const socketPath = await this.resolvePath(member, POD_PATHS.mysqlSocket);
+    const connection = await createConnection({ socketPath, user: "root", password });
+    connection.on("error", () => undefined);
+    return connection;
+  }
+
+  private async resolvePath({ pod, key }: Member, path: string): Promise<string> {
+    let root = this.roots.get(pod.uid);
+    if (root === undefined || !existsSync(root)) {
+      root = (await resolvePodPathOnHost(key, POD_PATHS.bin)).slice(0, -POD_PATHS.bin.length);
+      this.roots.set(pod.uid, root);
+    }
+    return join(root, path);
+  }
+}
