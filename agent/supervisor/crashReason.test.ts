@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { MysqldCrashRecorder } from "./crashReason";
 
 let folder = "";
@@ -51,3 +51,20 @@ test("reports the last errors of a mysqld that was terminated with its container
 
 test("reports no crash if the state file cannot be read", () =>
   expect(new MysqldCrashRecorder(folder).end).toBeUndefined());
+
+test.each([
+  ["is observed", true],
+  ["takes the container with it", false],
+])("omits old errors from an exit that %s", async (_, isObserved) => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const recorder = new MysqldCrashRecorder(file());
+  recorder.recordStart();
+  recorder.recordError("[ERROR] old");
+  vi.advanceTimersByTime(8_000);
+  recorder.recordError("[ERROR] recent");
+  vi.advanceTimersByTime(3_000);
+  if (isObserved) recorder.recordExit("exited unexpectedly: SIGKILL", NOON);
+  await recorder.waitUntilSaved();
+  expect(new MysqldCrashRecorder(file(), LATER).end?.errors).toEqual(["[ERROR] recent"]);
+});

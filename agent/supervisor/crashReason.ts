@@ -10,7 +10,7 @@ export interface MysqldCrashReport {
   readonly at: string;
   /** How mysqld exited, as text that follows the word "mysqld". */
   readonly how: string;
-  /** The last errors that mysqld logged. */
+  /** The errors that mysqld logged shortly before it exited. */
   readonly errors: readonly string[];
 }
 
@@ -23,10 +23,20 @@ interface StoredState {
 
 const MAX_ERRORS = 5;
 const MAX_ERROR_LENGTH = 300;
+/** An error that mysqld has survived for this long does not explain its exit. */
+const MAX_ERROR_AGE_MS = 10_000;
+
+interface LoggedError {
+  readonly line: string;
+  /** Monotonic time in milliseconds. */
+  readonly at: number;
+}
 
 export class MysqldCrashRecorder {
   private state: StoredState;
   private readonly writer: BackgroundJsonWriter;
+  private recent: readonly LoggedError[] = [];
+  private expiry: NodeJS.Timeout | undefined;
 
   constructor(file: string, now = new Date()) {
     this.writer = new BackgroundJsonWriter(file);
@@ -44,17 +54,20 @@ export class MysqldCrashRecorder {
   }
 
   recordStart(): void {
+    this.recent = [];
     this.save({ ...this.state, runs: true, errors: [] });
   }
 
   recordError(line: string): void {
-    const errors = [...this.state.errors, line.slice(0, MAX_ERROR_LENGTH)].slice(-MAX_ERRORS);
-    this.save({ ...this.state, errors });
+    const error = { line: line.slice(0, MAX_ERROR_LENGTH), at: performance.now() };
+    this.recent = [...this.recent, error].slice(-MAX_ERRORS);
+    this.saveRecentErrors();
   }
 
   /** `how` is undefined for a requested exit. */
   recordExit(how: string | undefined, now = new Date()): void {
-    const { errors } = this.state;
+    clearTimeout(this.expiry);
+    const errors = this.listRecentErrors().map(({ line }) => line);
     const end = how === undefined ? this.state.end : { at: now.toISOString(), how, errors };
     this.save({ runs: false, errors, ...(end && { end }) });
   }
@@ -62,6 +75,21 @@ export class MysqldCrashRecorder {
   /** Resolves when all pending writes have finished or failed. */
   waitUntilSaved(): Promise<void> {
     return this.writer.waitUntilSaved();
+  }
+
+  private listRecentErrors(): readonly LoggedError[] {
+    return this.recent.filter(({ at }) => performance.now() - at < MAX_ERROR_AGE_MS);
+  }
+
+  /** Errors are removed from the file as they expire, because the next supervisor cannot date the exit. */
+  private saveRecentErrors(): void {
+    clearTimeout(this.expiry);
+    const recent = this.listRecentErrors();
+    this.save({ ...this.state, errors: recent.map(({ line }) => line) });
+    const [oldest] = recent;
+    if (oldest === undefined) return;
+    const remainingMs = oldest.at + MAX_ERROR_AGE_MS - performance.now();
+    this.expiry = setTimeout(() => this.saveRecentErrors(), remainingMs).unref();
   }
 
   private save(state: StoredState): void {

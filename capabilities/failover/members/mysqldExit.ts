@@ -60,7 +60,8 @@ export function buildMysqldExitEvents({ before, after }: ClusterStatusChange): C
     // Without a previous status for the member, the exit may be an old one.
     if (former === undefined || lastEnd === undefined || former.lastEnd?.at === lastEnd.at) return [];
     const { how = "", errors = [], reason } = lastEnd;
-    const logged = errors.length === 0 ? "It logged no errors." : `Last errors: ${errors.join(" | ")}`;
+    const logged =
+      errors.length === 0 ? "It logged no errors just before." : `Last errors: ${errors.join(" | ")}`;
     const message = `mysqld on ${name} ${how}. ${reason === "OutOfMemory" ? MEMORY_REMEDY : logged}`;
     return [{ reason: "MysqldEnded", message: message.slice(0, MAX_EVENT_MESSAGE_LENGTH) }];
   });
