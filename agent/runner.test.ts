@@ -235,7 +235,7 @@ test("the history records the duration of each election phase and the previous p
       role: { role: "leader", phase, peers: {}, cause: "leader-silent", reason: "the leader was silent" },
     }) as unknown as Partial<RaftState>;
   const follower = {
-    role: { role: "follower", leader: "shop-1.bbbb", answeredAt: 900, follow: "done" },
+    role: { role: "follower", leader: "shop-1.bbbb", answeredAt: 900, follow: "done", heard: { open: true } },
   } as Partial<RaftState>;
   const candidate = {
     role: { role: "preCandidate", term: 1, votes: [], transfer: 0, cause: "leader-silent", since: 0 },

@@ -3174,7 +3174,10 @@ spec:
                   description: The most recent failover or switchover.
                   properties:
                     at: { type: string, format: date-time, description: "Time at which the primary changed." }
-                    from: { type: string, maxLength: 64, description: The previous primary. }
+                    from:
+                      type: string
+                      maxLength: 64
+                      description: The last primary that accepted writes. It may be the same instance as the new one.
                     to: { type: string, maxLength: 64, description: The new primary. }
                     reason: { type: string, maxLength: 64, description: "Cause of the change, such as mysqld-died." }
                     outage:
@@ -3192,6 +3195,15 @@ spec:
                         maxLength: 65536,
                         description: GTIDs of the old primary that were never acknowledged and were removed.,
                       }
+                lastSwitchover:
+                  type: object
+                  description: The most recent switchover whose write downtime was measured. Plans use it as their estimate.
+                  properties:
+                    at: { type: string, format: date-time, description: "Time at which the primary changed." }
+                    outage:
+                      type: string
+                      maxLength: 16
+                      description: Time for which no primary accepted writes, such as 120ms.
                 backup:
                   type: object
                   description: Last backup and point-in-time recovery window.

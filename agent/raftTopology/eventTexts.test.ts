@@ -39,3 +39,16 @@ test.each([
   const record = { term: 2, reason: cause };
   expect(buildAnnouncementEvent(announcement, "shop-0", record)).toMatchObject({ type, reason });
 });
+
+test.each([
+  ["FailedOver", "the previous primary stopped responding"],
+  ["SwitchedOver", "planned switchover"],
+] as const)("%s after several elections gives the original cause of the outage", (what, reason) => {
+  expect(buildAnnouncementEvent({ what, term: 4, reason }, "shop-0", { term: 4, reason: "stalled" })).toEqual(
+    {
+      type: "Warning",
+      reason: "FailedOver",
+      message: "shop-0 took over as primary in term 4 (the previous primary could not make progress)",
+    },
+  );
+});

@@ -10,11 +10,18 @@ const MAX_GTIDS_LENGTH = 400;
 const MAX_REASON_LENGTH = 400;
 
 type AnnouncedReason = Exclude<RaftAnnouncement["what"], "VerbFailed">;
+type EventAnnouncement = RaftAnnouncement & { readonly what: AnnouncedReason };
 type MessageBuilders = {
   readonly [W in AnnouncedReason]: (
     announcement: RaftAnnouncement & { readonly what: W },
     instance: string,
   ) => string;
+};
+
+const FAILURE_TEXTS: Readonly<Partial<Record<FailoverRecord["reason"], string>>> = {
+  "leader-silent": "the previous primary stopped responding",
+  "mysqld-died": "mysqld exited on the previous primary",
+  stalled: "the previous primary could not make progress",
 };
 
 const MESSAGE_BUILDERS: MessageBuilders = {
@@ -55,26 +62,34 @@ export function buildAnnouncementEvent(
   election?: Pick<FailoverRecord, "term" | "reason">,
 ): KubernetesEventText | undefined {
   if (announcement.what === "VerbFailed") return undefined; // It is retried, logged and counted in metrics.
-  // The core treats every election after the first as a failover, even if there was no primary to replace.
-  if (
-    announcement.what === "FailedOver" &&
-    election?.term === announcement.term &&
-    election.reason === "restart"
-  )
-    return buildAnnouncementEvent(
-      { ...announcement, what: "PrimaryElected", reason: "after a restart" },
-      instance,
-    );
+  const reported = applyRecordedReason(announcement, election);
   // TypeScript cannot infer that the index and the announcement have the same kind.
-  const text = MESSAGE_BUILDERS[announcement.what] as (
+  const text = MESSAGE_BUILDERS[reported.what] as (
     announcement: RaftAnnouncement,
     instance: string,
   ) => string;
   return {
-    type: EVENT_TYPE_BY_REASON[announcement.what],
-    reason: announcement.what,
-    message: text(announcement, instance),
+    type: EVENT_TYPE_BY_REASON[reported.what],
+    reason: reported.what,
+    message: text(reported, instance),
   };
+}
+
+/**
+ * The core knows only the cause of the last election, whereas the record covers the whole outage. The core
+ * also treats every election after the first as a failover, even if there was no primary to replace.
+ */
+function applyRecordedReason(
+  announcement: EventAnnouncement,
+  election: Pick<FailoverRecord, "term" | "reason"> | undefined,
+): EventAnnouncement {
+  if (announcement.what !== "FailedOver" && announcement.what !== "SwitchedOver") return announcement;
+  if (election?.term !== announcement.term) return announcement;
+  if (election.reason === "restart")
+    return { ...announcement, what: "PrimaryElected", reason: "after a restart" };
+  const reason = FAILURE_TEXTS[election.reason];
+  if (reason === undefined || announcement.reason.includes(reason)) return announcement;
+  return { ...announcement, what: "FailedOver", reason };
 }
 
 const formatTakeover = (instance: string, term: number, reason: string): string =>

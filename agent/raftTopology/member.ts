@@ -1,5 +1,5 @@
 /** Derives the topology-independent view of this member from the Raft state. */
-import { getKnownLeader } from "../raft";
+import { getKnownLeader, isSoleVoter } from "../raft";
 import type { RaftRole, RaftState } from "../raft/types";
 import type { LeadershipStage, MemberSummary } from "../topology/member";
 import { getMemberRole, isServingAsReplica } from "./serving";
@@ -17,6 +17,10 @@ export function summariseRaftMember(state: RaftState): MemberSummary {
     stage: getElectionStage(state),
     writers: leader === undefined ? [] : [leader],
     answeredAt: role.role === "follower" && Number.isFinite(role.answeredAt) ? role.answeredAt : undefined,
+    isLeaderOpen: role.role === "follower" && role.heard?.open === true,
+    leaseUntil: getLeaseEnd(state),
+    isMysqldDown: state.mysqld !== "running",
+    electionCause: role.role === "follower" ? state.ballot?.request.cause : role.cause,
     cause: role.role === "leader" ? role.cause : undefined,
     mayWrite: role.role === "leader" || state.writable,
     handsOver: role.role === "leader" && role.turn !== undefined,
@@ -30,6 +34,12 @@ export function summariseRaftMember(state: RaftState): MemberSummary {
 /** Returns the member's state in one word, such as "follower", "candidate", "draining" or "open". */
 export function getElectionStage({ role }: RaftState): string {
   return role.role === "leader" ? role.phase : role.role;
+}
+
+/** The lease of the only voter does not expire. */
+function getLeaseEnd(state: RaftState): number | undefined {
+  if (state.role.role !== "leader") return undefined;
+  return isSoleVoter(state) ? Infinity : state.role.leaseUntil;
 }
 
 function getLeadershipStage(role: RaftRole): LeadershipStage {

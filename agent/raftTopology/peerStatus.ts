@@ -23,6 +23,7 @@ export function buildPeerStatuses(
       role: peerRole,
       answeredMsAgo: answered ? Math.max(0, Math.round(now - peer.answeredAt)) : undefined,
       receiving: peer?.receiving === durable.term,
+      canVote: peer?.canVote,
       lagMs: peerRole === "witness" ? undefined : peer?.health?.lagMs,
     };
   };

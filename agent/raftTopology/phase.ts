@@ -19,6 +19,8 @@ export interface MemberPhaseDetails {
   readonly offline?: boolean;
   /** MySQL's error, if the receiver or applier is not running. */
   readonly broken?: string;
+  /** On a primary: its lease has expired, and it is trying to renew it. */
+  readonly isLeaseExpired?: boolean;
   /** On a healthy primary: since when (RFC 3339) all writers have been waiting, and for what. */
   readonly blocked?: { readonly since: string; readonly by: string };
   /** On a primary: the replicas that writes are throttled for. */
@@ -68,7 +70,7 @@ const describeRebuildPolicy = ({ intent }: RaftState): string =>
 function describeLeader(
   state: RaftState,
   role: LeaderRole,
-  { blocked, catchUp, drainDelayMs }: MemberPhaseDetails,
+  { blocked, catchUp, drainDelayMs, isLeaseExpired }: MemberPhaseDetails,
 ): string {
   const term = state.durable.term;
   const k = state.durable.config?.k ?? 0;
@@ -87,6 +89,8 @@ function describeLeader(
     case "opening":
       return `elected in term ${term}; opening for writes`;
     case "open":
+      if (isLeaseExpired)
+        return `primary in term ${term}, but clients are paused because its lease has expired; waiting for a majority to renew it`;
       return `primary in term ${term}, open for writes${describeChange(role)}${describeBlockedWrites(blocked)}${describeThrottle(catchUp)}${describeEviction(drainDelayMs)}`;
     case "quiescing":
       return `switching over${role.transferTo ? ` to ${role.transferTo}` : ""} in term ${term}; waiting for pending commits to finish`;

@@ -1,12 +1,19 @@
 import { describe, expect, test } from "vitest";
-import { createDurableRaftState, createInitialRaftState, computeElectionTuning } from "../raft";
+import { createDurableRaftState, createInitialRaftState, computeElectionTuning, step } from "../raft";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { sampleLeaderRole, samplePeerState as samplePeer, sampleVoteRequest } from "../../test/samples/raft";
-import type { DurableRaftState, FollowerRole, LeaderRole, PeerProgress, RaftState } from "../raft/types";
+import type {
+  DurableRaftState,
+  FollowerRole,
+  LeaderRole,
+  PeerProgress,
+  RaftEvent,
+  RaftState,
+} from "../raft/types";
 import { isRaftMemberReady, getMemberRole, isServingAsPrimary, isServingAsReplica } from "./serving";
 import { buildMemberStatus } from "../http/status";
-import { EMPTY_MEMBER_HISTORY } from "../topology/history";
+import { EMPTY_MEMBER_HISTORY, recordLeadershipTransition } from "../topology/history";
 import { summariseRaftMember } from "./member";
 import { buildRaftStatusReport } from "./report";
 import { describeRaftPhase } from "./phase";
@@ -426,3 +433,44 @@ test.each([
     expect(buildRaftStatusReport({ state, now: 0, wall: 0, snapshot: {} } as never).closed).toBe(closed);
   },
 );
+
+test.each([
+  ["holds", 1_499, voters, "open for writes"],
+  ["has expired", 1_500, voters, "clients are paused because its lease has expired"],
+  ["belongs to the only voter", 9_000, ["shop-0.a"], "open for writes"],
+])("the phase of a primary whose lease %s", (...[, now, ids, says]) => {
+  const state = voter({ role: leader("open"), on: { config: { ...config, voters: ids } } });
+  const input = { state, now, wall: 0, gateOpen: true, snapshot: {} as never };
+  expect(buildRaftStatusReport(input).phase).toContain(says);
+});
+
+describe("the history learns the cause of an outage from the core's transitions", () => {
+  function record(before: RaftState, event: RaftEvent, now: number) {
+    const [after] = step(before, event, { now, chance: 0 });
+    expect(after.role).not.toBe(before.role); // The runner records only changes of role.
+    const history = { ...EMPTY_MEMBER_HISTORY, lastPrimary: { id: "shop-1.b", epoch: 3 } };
+    const members = { before: summariseRaftMember(before), after: summariseRaftMember(after) };
+    return recordLeadershipTransition(history, { ...members, now, wall: new Date(now).toISOString() });
+  }
+
+  test("on a voter", () => {
+    const message = { ...vote, clusterId: "x", cause: "stalled", transfer: 3 } as const;
+    expect(record(voter({ role: follower() }), { type: "message", message }, 1_000).lastPrimary?.cause).toBe(
+      "stalled",
+    );
+  });
+
+  test.each<[string, RaftEvent]>([
+    ["stalled", { type: "stalled", term: 3 }],
+    ["mysqld-died", { type: "mysqldExited" }],
+  ])("on a primary: %s", (cause, event) => {
+    expect(record(voter({ role: leader("open"), writable: true }), event, 1_000).lastWritable?.cause).toBe(
+      cause,
+    );
+  });
+});
+
+test.each([true, false])("the summary says whether the leader is open: %s", (open) => {
+  const state = voter({ role: follower({ heard: { open } as never }) });
+  expect(summariseRaftMember(state).isLeaderOpen).toBe(open);
+});

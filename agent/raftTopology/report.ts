@@ -10,6 +10,7 @@ import {
   describeMembershipWait,
   buildZoneDurabilityStatus,
   isMysqldStartDeferred,
+  isSoleVoter,
 } from "../raft";
 import type { RaftState } from "../raft/types";
 import type { TopologyStatusReport } from "../topology/member";
@@ -38,6 +39,7 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     catchingUp,
     offline,
     broken: getReplicationError(snapshot),
+    isLeaseExpired: isLeaseExpired(input),
     blocked,
     crowd,
   };
@@ -58,6 +60,9 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     delayMs: delayMs > 0 ? delayMs : undefined,
   };
 }
+
+const isLeaseExpired = ({ state, now }: ServingStateInput): boolean =>
+  state.role.role === "leader" && state.role.leaseUntil <= now && !isSoleVoter(state);
 
 /** MySQL keeps the last error even after the failed thread is running again. */
 function getReplicationError({ replication }: MysqldSnapshot): string | undefined {

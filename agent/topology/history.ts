@@ -9,7 +9,19 @@ import { isElectedLeader, type MemberSummary } from "./member";
 /** The fields of a member that the history uses. */
 export type LeadershipSnapshot = Pick<
   MemberSummary,
-  "id" | "epoch" | "leadership" | "stage" | "writers" | "answeredAt" | "cause"
+  | "id"
+  | "epoch"
+  | "leadership"
+  | "stage"
+  | "writers"
+  | "answeredAt"
+  | "cause"
+  | "isLeaderOpen"
+  | "leaseUntil"
+  | "isMysqldDown"
+  | "electionCause"
+  | "handsOver"
+  | "configuration"
 >;
 
 export interface LeadershipTransition {
@@ -28,16 +40,35 @@ interface Election {
   readonly phasesMs: Readonly<Record<string, number>>;
 }
 
+type FailoverReason = FailoverRecord["reason"];
+type LastWritable = NonNullable<MemberStatus["lastWritable"]>;
+
+/**
+ * The last primary that was open, and what has happened since. It is kept through failed elections and
+ * leaders that never open, which are part of the same outage.
+ */
+interface LastPrimary {
+  readonly id: string;
+  readonly epoch: number;
+  /** When it was last known to be open, in monotonic milliseconds. */
+  readonly seenAt?: number;
+  /** Why it is being replaced. */
+  readonly cause?: FailoverReason;
+  /** A leader has been elected since, so a later cause describes that leader instead. */
+  readonly isReplaced?: boolean;
+  /** Writes may have stopped before `seenAt`. */
+  readonly isStartUncertain?: boolean;
+}
+
 export interface MemberHistory {
   /** The election that is in progress. */
   readonly race?: Election;
-  /** The last known leader other than this member. */
+  /** The last known leader other than this member, whether or not it opened. */
   readonly previousLeader?: string;
   readonly lastFailover?: FailoverRecord;
-  /** When this member last replied to a leader or accepted writes itself, in monotonic milliseconds. */
-  readonly primarySeenAt?: number;
-  readonly lastWritable?: MemberStatus["lastWritable"];
-  /** The time from `primarySeenAt` until this member opened. */
+  readonly lastPrimary?: LastPrimary;
+  readonly lastWritable?: LastWritable;
+  /** The time from `lastPrimary.seenAt` until this member opened. */
   readonly outageMs?: number;
   readonly electionsStarted: number;
   readonly electionsWon: number;
@@ -53,7 +84,7 @@ export function recordLeadershipTransition(
   transition: LeadershipTransition,
 ): MemberHistory {
   const { before, after, now } = transition;
-  const known = rememberPrimarySeen(
+  const known = rememberLastPrimary(
     rememberLeadership(rememberLeader(history, after), transition),
     transition,
   );
@@ -90,16 +121,56 @@ function rememberLeadership(
   return isElectedLeader(before) && !isElectedLeader(after) ? { ...history, ledUntil: now } : history;
 }
 
-/** The time is kept through failed elections, which are part of the same outage. */
-function rememberPrimarySeen(
-  history: MemberHistory,
-  { before, after, now, wall }: LeadershipTransition,
-): MemberHistory {
-  if (before.leadership === "open" && after.leadership !== "open")
-    return { ...history, primarySeenAt: now, lastWritable: { term: before.epoch, at: wall } };
-  const wasFollowing = before.answeredAt !== undefined || before.writers.some((id) => id !== before.id);
-  return wasFollowing ? { ...history, primarySeenAt: before.answeredAt } : history;
+function rememberLastPrimary(history: MemberHistory, transition: LeadershipTransition): MemberHistory {
+  const { before, after } = transition;
+  if (before.leadership === "open")
+    return after.leadership === "open" ? history : rememberOwnClosing(history, transition);
+  const leader = after.writers.find((id) => id !== after.id);
+  if (leader !== undefined && after.isLeaderOpen !== false)
+    return { ...history, lastPrimary: { id: leader, epoch: after.epoch, seenAt: after.answeredAt } };
+  const { lastPrimary } = history;
+  return lastPrimary ? { ...history, lastPrimary: trackReplacement(lastPrimary, after) } : history;
 }
+
+/** A primary serves no clients after its lease has expired, even if it steps down only later. */
+function rememberOwnClosing(history: MemberHistory, transition: LeadershipTransition): MemberHistory {
+  const { before, now, wall } = transition;
+  const seenAt = Math.min(now, before.leaseUntil ?? now);
+  const at = new Date(Date.parse(wall) - (now - seenAt)).toISOString();
+  const cause = getClosingCause(transition);
+  // Commits already wait for acknowledgements while the lease is running out.
+  const isStartUncertain = cause === "leader-silent";
+  return {
+    ...history,
+    lastPrimary: { id: before.id, epoch: before.epoch, seenAt, cause, isStartUncertain },
+    lastWritable: { term: before.epoch, at, cause },
+  };
+}
+
+/** The other members cannot tell a stall from silence if the primary's request to take over is lost. */
+function getClosingCause({ before, after, now }: LeadershipTransition): LastWritable["cause"] {
+  if (before.leaseUntil === undefined) return undefined;
+  if (before.leaseUntil <= now) return "leader-silent";
+  if (after.leadership === "ending" || before.handsOver === true) return undefined;
+  if (after.isMysqldDown === true) return "mysqld-died";
+  return after.epoch > before.epoch ? "leader-silent" : "stalled";
+}
+
+function trackReplacement(primary: LastPrimary, member: LeadershipSnapshot): LastPrimary {
+  const cause = isCauseFinal(primary) ? primary.cause : (member.electionCause ?? primary.cause);
+  const hasSuccessor = member.writers.length > 0 && member.epoch > primary.epoch;
+  if (primary.isReplaced === true || !hasSuccessor) return { ...primary, cause };
+  // A member that missed the first election does not know whether the primary had stalled.
+  const isStartUncertain = primary.isStartUncertain === true || cause === undefined;
+  return { ...primary, cause, isReplaced: true, isStartUncertain };
+}
+
+/**
+ * The first failure explains the outage. Silence is only assumed until a leader is elected, and a switchover
+ * that runs into a failure is reported as that failure.
+ */
+const isCauseFinal = ({ cause, isReplaced }: LastPrimary): boolean =>
+  cause === "stalled" || cause === "mysqld-died" || (cause === "leader-silent" && isReplaced === true);
 
 function startElection(phase: string, now: number): Election {
   return { startedAt: now, phase, phaseSince: now, phasesMs: {} };
@@ -119,29 +190,38 @@ function enterPhase(election: Election, phase: string, now: number): Election {
 function recordFailover(history: MemberHistory, { after, now, wall }: LeadershipTransition): MemberHistory {
   const election = history.race;
   if (!election) return history;
-  const outageMs = history.primarySeenAt === undefined ? undefined : round(now - history.primarySeenAt);
+  const { lastPrimary } = history;
+  const outageMs = lastPrimary?.seenAt === undefined ? undefined : round(now - lastPrimary.seenAt);
+  const reason = getFailoverReason(history, after);
+  const previous = reason === "restart" ? undefined : lastPrimary;
   const record: FailoverRecord = {
     at: wall,
     term: after.epoch,
-    from: history.previousLeader,
+    from: previous?.id,
+    fromTerm: previous?.epoch,
     to: after.id,
-    reason: getFailoverReason(history, after),
+    reason,
     phasesMs: { ...election.phasesMs, total: round(now - election.startedAt) },
     outageMs,
+    outageIsMinimum: (outageMs !== undefined && lastPrimary?.isStartUncertain) || undefined,
   };
   return { ...history, race: undefined, lastFailover: record, outageMs };
 }
 
 /**
  * If the winner knew no previous leader, either this is the cluster's first epoch or all members were down.
+ * With one or two voters, a primary also has to be re-elected after any voter has restarted.
  */
 function getFailoverReason(
-  { previousLeader }: MemberHistory,
-  { cause, epoch }: LeadershipSnapshot,
-): FailoverRecord["reason"] {
+  { previousLeader, lastPrimary }: MemberHistory,
+  winner: LeadershipSnapshot,
+): FailoverReason {
+  const voters = winner.configuration?.voters.length ?? 0;
+  const cause = voters === 1 ? winner.cause : (lastPrimary?.cause ?? winner.cause);
   if (cause !== undefined && cause !== "leader-silent") return cause;
-  if (previousLeader !== undefined) return "leader-silent";
-  return epoch <= 1 ? "bootstrap" : "restart";
+  if (previousLeader !== undefined || (voters > 2 && lastPrimary?.isStartUncertain === true))
+    return "leader-silent";
+  return winner.epoch <= 1 ? "bootstrap" : "restart";
 }
 
 function round(ms: number): number {

@@ -35,6 +35,14 @@ export interface MemberSummary {
    * replied.
    */
   readonly answeredAt?: number;
+  /** Whether the leader that this member follows last reported being open. Absent if leaders do not report it. */
+  readonly isLeaderOpen?: boolean;
+  /** On a leader that needs a lease: the monotonic time until which it may serve clients. */
+  readonly leaseUntil?: number;
+  /** mysqld is known not to be running. */
+  readonly isMysqldDown?: boolean;
+  /** The stated cause of the election in which this member is a candidate, a voter or the winner. */
+  readonly electionCause?: FailoverRecord["reason"];
   /** Why this member became the leader, if it is one. */
   readonly cause?: FailoverRecord["reason"];
   /** The member is the leader, or its mysqld has not been closed yet. */

@@ -2117,7 +2117,7 @@ export interface MySQLClusterStatusSecrets {
 export interface MySQLClusterStatusLastFailover {
   /** Time at which the primary changed. */
   readonly at?: string;
-  /** The previous primary. */
+  /** The last primary that accepted writes. It may be the same instance as the new one. */
   readonly from?: string;
   /** The new primary. */
   readonly to?: string;
@@ -2129,6 +2129,14 @@ export interface MySQLClusterStatusLastFailover {
   readonly outageIsMinimum?: boolean;
   /** GTIDs of the old primary that were never acknowledged and were removed. */
   readonly discarded?: string;
+}
+
+/** The most recent switchover whose write downtime was measured. Plans use it as their estimate. */
+export interface MySQLClusterStatusLastSwitchover {
+  /** Time at which the primary changed. */
+  readonly at?: string;
+  /** Time for which no primary accepted writes, such as 120ms. */
+  readonly outage?: string;
 }
 
 /** The archive's position, updated every five minutes. Reported only with spec.logs.binary. */
@@ -2284,6 +2292,8 @@ export interface MySQLClusterStatus {
   readonly unavailableSince?: string;
   /** The most recent failover or switchover. */
   readonly lastFailover?: MySQLClusterStatusLastFailover;
+  /** The most recent switchover whose write downtime was measured. Plans use it as their estimate. */
+  readonly lastSwitchover?: MySQLClusterStatusLastSwitchover;
   /** Last backup and point-in-time recovery window. */
   readonly backup?: MySQLClusterStatusBackup;
   /** Error of the last failed attempt to restore, clone or initialise the data of a new cluster. Removed when an attempt succeeds. */

@@ -91,6 +91,8 @@ const PEER_STATUS = objectSchema({
   answeredMsAgo: maybe(numberSchema),
   /** The member replicates from this leader. */
   receiving: booleanSchema,
+  /** The member could take part in an election now. Agents up to 0.4.0 omit this. */
+  canVote: maybe(booleanSchema),
   lagMs: maybe(numberSchema),
 });
 export type PeerStatus = InferMessage<typeof PEER_STATUS>;
@@ -114,7 +116,10 @@ export type ZoneDurabilityStatus = InferMessage<typeof ZONE_DURABILITY_STATUS>;
 const FAILOVER_RECORD = objectSchema({
   at: stringSchema,
   term: numberSchema,
+  /** The last primary that was open for writes. It may be the same member as `to`. */
   from: maybe(stringSchema),
+  /** The term in which `from` was open. Agents up to 0.4.0 omit this, and count any leader as a primary. */
+  fromTerm: maybe(numberSchema),
   to: stringSchema,
   reason: openEnumSchema<
     "bootstrap" | "mysqld-died" | "stalled" | "leader-silent" | "transfer" | "restart"
@@ -123,6 +128,8 @@ const FAILOVER_RECORD = objectSchema({
   phasesMs: mapSchema(numberSchema),
   /** The time since this member last knew of a primary. Absent if it knew none, and in agents up to 0.3.0. */
   outageMs: maybe(numberSchema),
+  /** Writes may have stopped before the period that `outageMs` covers. */
+  outageIsMinimum: trueOrAbsentSchema,
 });
 export type FailoverRecord = InferMessage<typeof FAILOVER_RECORD>;
 
@@ -293,7 +300,14 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
     }),
   ),
   /** When this member last stopped accepting writes as the primary (RFC 3339), and in which term. */
-  lastWritable: maybe(objectSchema({ term: numberSchema, at: stringSchema })),
+  lastWritable: maybe(
+    objectSchema({
+      term: numberSchema,
+      at: stringSchema,
+      /** Absent if the member closed as planned, with `topology: group`, and in agents up to 0.4.0. */
+      cause: maybe(openEnumSchema<"mysqld-died" | "stalled" | "leader-silent">()),
+    }),
+  ),
   pid: maybe(objectSchema({ mysqld: maybe(numberSchema), agent: numberSchema })),
   rssBytes: maybe(objectSchema({ agent: numberSchema, supervisor: maybe(numberSchema) })),
   /** mysqld's private memory. Older agents omit this. */

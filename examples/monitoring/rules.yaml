@@ -89,7 +89,7 @@ groups:
           severity: warning
         annotations:
           summary: Replica {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} has a replication lag of {{ $value | humanizeDuration }}.
-          description: Lag delays a failover, because the replica must catch up first. Look for long transactions and tables without a primary key.
+          description: A failover can be slow, and will be if every voting replica lags. The cluster's FaultTolerant condition says which applies. Look for long transactions, table locks on the replica and tables without a primary key.
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoisereplicabehind
       - alert: PorpoiseReplicationStopped

@@ -1,13 +1,9 @@
 /** Describes how long clients cannot write while a plan is executed. */
 import { INSTANCES_GROUP } from "../../api/kinds/members";
-import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import {
-  findPlanStep,
-  getUsualSwitchoverMs,
-  SWITCHOVER_DOWNTIME_MS,
-  type ChangePlanStep,
-} from "../../api/plan/plan";
+import type { DefaultedMySQLClusterSpec, MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { findPlanStep, SWITCHOVER_DOWNTIME_MS, type ChangePlanStep } from "../../api/plan/plan";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
+import { estimateSwitchover } from "../common/switchoverEstimate";
 
 const formatSeconds = (ms: number): string => `${ms / 1_000} s`;
 
@@ -17,8 +13,13 @@ function hasSwitchover(step: ChangePlanStep): boolean {
 }
 
 /** Too few switchovers of a group have been measured to state an upper percentile. */
-function describeSwitchover(topology: DefaultedMySQLClusterSpec["topology"]): string {
-  const usual = `write downtime: about ${formatSeconds(getUsualSwitchoverMs({ topology }))} at the switchover`;
+function describeSwitchover(
+  topology: DefaultedMySQLClusterSpec["topology"],
+  status: MySQLCluster["status"],
+): string {
+  const { duration, basis } = estimateSwitchover({ topology }, status);
+  const usual = `write downtime: ${duration} at the switchover`;
+  if (basis !== undefined) return `${usual}${basis}`;
   return topology === "group"
     ? usual
     : `${usual}, rarely over ${formatSeconds(SWITCHOVER_DOWNTIME_MS.seldomOver)}`;
@@ -28,12 +29,13 @@ function describeSwitchover(topology: DefaultedMySQLClusterSpec["topology"]): st
 export function describeWriteDowntime(
   steps: readonly ChangePlanStep[],
   { instances, witness, topology }: DefaultedMySQLClusterSpec,
+  status: MySQLCluster["status"],
 ): ValidationProblem[] {
   const restart = findPlanStep(steps, "restart");
   const switchesOver = steps.some(hasSwitchover);
   const restartsMysql = restart?.outdated.some(({ group }) => group === INSTANCES_GROUP) === true;
   const lines = [
-    switchesOver ? describeSwitchover(topology) : "",
+    switchesOver ? describeSwitchover(topology, status) : "",
     steps.some((step) => step.do === "set" && step.field === "readOnly" && step.after === true)
       ? "write downtime: until readOnly is false; reads continue"
       : "",

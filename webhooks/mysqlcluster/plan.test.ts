@@ -434,3 +434,11 @@ describe("change plan", () => {
     ).toEqual([]);
   });
 });
+
+test("the plan of a rolling restart uses the cluster's last switchover instead of the benchmark", () => {
+  const status = { primary: "shop-1", lastSwitchover: { outage: "2010ms" } };
+  const next = buildShopCluster({ config: { innodb_page_cleaners: 3 } }, { status });
+  expect(formatAdmissionWarnings(reviewClusterChange(next, buildShopCluster({}, { status })))).toContain(
+    "plan: write downtime: about 2 s at the switchover, based on this cluster's last switchover",
+  );
+});

@@ -79,7 +79,7 @@ export function describeClusterChange({
       version,
       hasWaiver(next, "downgrade"),
     ),
-    ...describeWriteDowntime(steps, after),
+    ...describeWriteDowntime(steps, after, status),
     ...describePendingRestarts(after, status),
   ];
   return lines.length === 0 ? [createPlanEntry([], "nothing changes")] : lines;

@@ -195,6 +195,23 @@ describe("accepts and describes", () => {
       ["plan: switchover: shop-1 -> shop-0, write downtime about 0.1 s"],
     ],
     [
+      "switchover of a cluster that has measured one",
+      { type: "switchover", switchover: { to: "shop-0" } },
+      { status: { lastSwitchover: { outage: "4640ms" } } },
+      [
+        "plan: switchover: shop-1 -> shop-0, write downtime about 4.6 s, based on this cluster's last switchover",
+      ],
+    ],
+    [
+      "restart of a cluster whose last switchover was very short",
+      { type: "restart" },
+      { status: { lastSwitchover: { outage: "31ms" } } },
+      [
+        "plan: restart: shop-2, shop-0, switchover, shop-1",
+        "plan: write downtime: about 0.1 s at the switchover, based on this cluster's last switchover",
+      ],
+    ],
+    [
       "switchover without a target",
       { type: "switchover" },
       undefined,

@@ -2,9 +2,9 @@ import { listDeletedVoterVolumes, listDeclaredVoters } from "../../api/kinds/mem
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { resourceNames } from "../../api/kinds/names";
-import { getUsualSwitchoverMs } from "../../api/plan/plan";
 import { countToleratedFailures } from "../../api/plan/quorum";
 import { planRollingRestart } from "../../api/plan/rollout";
+import { estimateSwitchover } from "../common/switchoverEstimate";
 import { rejectUnknownInstances, type ClusterWithMembers } from "./facts";
 import { rejectEphemeralDataLoss, rejectDeletedVolumeLoss } from "./lostVolumes";
 import { rejectIfClusterStopped, type OperationTypeRules } from "./typeRules";
@@ -44,8 +44,9 @@ function describeRestart(
     ...(status.primary && { primary: status.primary }),
   });
   const shown = steps.map((step) => (step.do === "switchover" ? "switchover" : step.member.name)).join(", ");
+  const { duration, basis = "" } = estimateSwitchover(cluster.spec, status);
   const gap = steps.some((step) => step.do === "switchover")
-    ? [`write downtime: about ${getUsualSwitchoverMs(cluster.spec) / 1_000} s at the switchover`]
+    ? [`write downtime: ${duration} at the switchover${basis}`]
     : [];
   const alone =
     wanted.filter(({ kind }) => kind === "voter").length === 1 &&

@@ -1,5 +1,5 @@
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
-import { getUsualSwitchoverMs } from "../../api/plan/plan";
+import { estimateSwitchover } from "../common/switchoverEstimate";
 import {
   joinWithOr,
   getClusterWithMembers,
@@ -13,9 +13,8 @@ export const switchoverRules: OperationTypeRules = {
   plan({ spec }, { cluster, status }) {
     const from = status.primary ?? "the primary";
     const to = spec.switchover?.to ?? "the most up-to-date replica";
-    return [
-      `switchover: ${from} -> ${to}, write downtime about ${getUsualSwitchoverMs(cluster.spec) / 1_000} s`,
-    ];
+    const { duration, basis = "" } = estimateSwitchover(cluster.spec, status);
+    return [`switchover: ${from} -> ${to}, write downtime ${duration}${basis}`];
   },
 };
 

@@ -29,6 +29,8 @@ import { buildOutOfMemoryConditions } from "./mysqldExit";
 import { describeLostMember } from "./unresponsive";
 import { describeUnwritableTables } from "./unwritableTables";
 import { buildColocationCondition } from "./colocation";
+import { describeSlowFailover } from "./slowFailover";
+import { assessVoterCapacity } from "./voterCapacity";
 import { buildStartupConditions } from "./startup";
 import { buildSingleZoneCondition, buildZoneWaitCondition } from "./zones";
 import { formatCount } from "../../../lib/formatCount";
@@ -204,7 +206,7 @@ const describeConnectionExhaustion = ({ crowd }: MemberStatus): string =>
  * loss.
  */
 function buildFaultTolerantCondition(facts: ClusterStatusContext): ConditionFinding {
-  const found = evaluateFaultTolerance(facts);
+  const found = addLagWarning(evaluateFaultTolerance(facts), facts);
   const { voters } = facts.members.quorum;
   if (!usesEphemeralStorage(facts.cluster.spec) || areAllVolumesEmpty(facts)) return found;
   const risk =
@@ -214,8 +216,14 @@ function buildFaultTolerantCondition(facts: ClusterStatusContext): ConditionFind
   return { ...found, message: `${found.message} The data is in ${risk}.` };
 }
 
-const isSpareVoterRestarting = (facts: ClusterStatusContext): boolean =>
-  facts.members.quorum.alive === facts.members.quorum.needed &&
+/** Lag delays a failover but does not prevent it, so the status and the reason stay as they are. */
+function addLagWarning(found: ConditionFinding, facts: ClusterStatusContext): ConditionFinding {
+  const slow = describeSlowFailover(facts);
+  return slow ? { ...found, message: `${found.message} ${slow.lag} ${slow.advice}` } : found;
+}
+
+const isSpareVoterRestarting = (facts: ClusterStatusContext, spare: number): boolean =>
+  spare === 0 &&
   isOnlyRestarting(facts) &&
   listRestartingInstances(facts).some(({ kind }) => kind !== "learner");
 
@@ -227,7 +235,7 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
       "NoSpareVoter",
       "There are no voters because all data volumes are empty.",
     );
-  const { voters, needed, alive } = members.quorum;
+  const { voters, needed } = members.quorum;
   const desiredVoters = members.all.filter(({ kind }) => kind !== "learner").length;
   if (desiredVoters === 1 && voters === 1)
     return falseCondition(
@@ -244,13 +252,16 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
       `The cluster has two voters and no witness. ${risk} ${remedy}.`,
     );
   }
-  const spare = alive - needed;
+  const { available, impaired } = assessVoterCapacity(facts);
+  const spare = available - needed;
+  const count = describeLiveVoters({ voters, needed, alive: available });
+  const problems = impaired.map(({ name, problem }) => ` ${name} ${problem}.`).join("");
   if (spare < 1) {
     const out = voters < desiredVoters ? ` (the spec requests ${desiredVoters})` : "";
-    const text = `${describeLiveVoters(members.quorum)}${out}. The cluster cannot tolerate another failure.`;
+    const text = `${count}${out}.${problems} The cluster cannot tolerate another failure.`;
     return falseCondition(
       "FaultTolerant",
-      isSpareVoterRestarting(facts) ? "Restarting" : "NoSpareVoter",
+      isSpareVoterRestarting(facts, spare) ? "Restarting" : "NoSpareVoter",
       text,
     );
   }
@@ -259,10 +270,7 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
   if (shared) return shared;
   const maximum = countToleratedFailures(voters);
   const tolerance = formatCount(spare, "failure") + (spare < maximum ? ` (normally ${maximum})` : "");
-  return trueCondition(
-    "FaultTolerant",
-    `${describeLiveVoters(members.quorum)}. The cluster can tolerate ${tolerance}.`,
-  );
+  return trueCondition("FaultTolerant", `${count}.${problems} The cluster can tolerate ${tolerance}.`);
 }
 
 /** True when every member is ready and within the lag limit. */
@@ -290,7 +298,10 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
       (one) => `${one.name} is ${Math.round((one.lagMs ?? 0) / 1_000)} s behind${why(one)}`,
     );
     const details = each.join(", ");
-    return falseCondition("Replicating", "Lagging", `Replication lag is too high: ${details}.`);
+    const isVoterLate = late.some(({ role }) => role === "replica");
+    const slow = isVoterLate ? describeSlowFailover(facts) : undefined;
+    const advice = slow ? ` ${slow.advice}` : "";
+    return falseCondition("Replicating", "Lagging", `Replication lag is too high: ${details}.${advice}`);
   }
   // Replication itself is healthy, and a table may be meant only for reading, so the condition stays True.
   const notes = describeUnwritableTables(members.leader?.unwritableTables);

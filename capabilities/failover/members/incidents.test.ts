@@ -85,6 +85,16 @@ describe("a planned restart", () => {
     expect([status().phase, ...reasons("Ready")]).toEqual(["Degraded", "Broken"]);
   });
 
+  test("is still progress while the agent responds and mysqld is starting", async () => {
+    await w.createReadyCluster();
+    await beginRestart("shop-2");
+    w.syncStatefulSets();
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    report("shop-2", { ready: false, mysqld: "starting" });
+    await w.run();
+    expect(reasons("FaultTolerant")).toEqual(["Restarting"]);
+  });
+
   test("does not hide the failure of another instance", async () => {
     await w.createReadyCluster();
     await beginRestart("shop-2");
@@ -184,6 +194,54 @@ describe("the reported write outage", () => {
       outage,
       isMinimum,
     ]);
+  });
+
+  const SUCCESSORS = ["shop-1", "shop-0", "shop-2"];
+  const silence = { from: "shop-0", fromTerm: 1, term: 4, reason: "leader-silent", outageMs: 3_000 };
+
+  test.each([
+    ["had stalled", "stalled", 2_900, ["stalled", "3000ms", true]],
+    ["had crashed", "mysqld-died", 2_900, ["mysqld-died", "3000ms", undefined]],
+    ["sent heartbeats without a lease", "leader-silent", 5_300, ["leader-silent", "5300ms", true]],
+    ["was cut off", "leader-silent", 2_500, ["leader-silent", "3000ms", undefined]],
+  ])("takes into account a late report that the old primary %s", async (...[, cause, agoMs, expected]) => {
+    await w.createReadyCluster();
+    const lastWritable = { term: 1, at: time(-agoMs), cause };
+    await elect(SUCCESSORS, silence);
+    for (const change of [{ lastWritable }, { lastWritable: undefined }]) {
+      report("shop-0", change);
+      await w.run();
+      const { reason, outage, outageIsMinimum } = status().lastFailover ?? {};
+      expect([reason, outage, outageIsMinimum]).toEqual(expected);
+    }
+  });
+
+  test("is a minimum if the new primary says so", async () => {
+    await w.createReadyCluster();
+    await elect(SUCCESSORS, { ...silence, outageIsMinimum: true });
+    expect(status().lastFailover).toMatchObject({ outage: "3000ms", outageIsMinimum: true });
+  });
+
+  test("is a minimum if an older agent needed several elections", async () => {
+    await w.createReadyCluster();
+    const lastFailover = { ...silence, fromTerm: undefined, at: time(), to: "shop-1", phasesMs: {} };
+    w.simulateHealthyMembers(SUCCESSORS, { term: 4, lastFailover });
+    report("shop-0", { lastWritable: { term: 1, at: time(-3_000) } });
+    await w.run();
+    expect(status().lastFailover?.outageIsMinimum).toBe(true);
+  });
+
+  test("of a switchover covers all its elections, and is remembered after a later failover", async () => {
+    await w.createReadyCluster();
+    await elect(SUCCESSORS, { ...silence, reason: "transfer" });
+    await elect(["shop-2", "shop-0", "shop-1"], { from: "shop-1", reason: "mysqld-died", outageMs: 400 });
+    expect([status().lastFailover?.outage, status().lastSwitchover?.outage]).toEqual(["400ms", "2500ms"]);
+  });
+
+  test("of a switchover is no estimate for plans if it is only a minimum", async () => {
+    await w.createReadyCluster();
+    await elect(SUCCESSORS, { from: "shop-2", reason: "transfer" });
+    expect([status().lastFailover?.outageIsMinimum, status().lastSwitchover]).toEqual([true, undefined]);
   });
 
   test("excludes the time in which only the controller was cut off", async () => {

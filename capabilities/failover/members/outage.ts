@@ -1,10 +1,14 @@
-/** Determines how long the cluster had no writable primary (ADR 0052). */
+/** Determines why and for how long the cluster had no writable primary (ADR 0052). */
 import type { FailoverRecord } from "../../../api/wire/memberStatus";
-import { measureSwitchoverMs, getElectionDurationMs } from "../../core/cluster/members/leadership";
+import {
+  findPreviousPrimaryClosing,
+  getElectionDurationMs,
+  mayOmitEarlierElections,
+} from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import type { ClusterStatus, ClusterStatusContext } from "../../core/run/status/facts";
 
-type WriteOutage = Pick<NonNullable<ClusterStatus["lastFailover"]>, "outage" | "outageIsMinimum">;
+type WriteOutage = Pick<NonNullable<ClusterStatus["lastFailover"]>, "reason" | "outage" | "outageIsMinimum">;
 
 /** The controller's observation overrides an agent's measurement only if it is longer by this much. */
 const CLOCK_TOLERANCE_MS = 1_000;
@@ -27,22 +31,76 @@ const mayHaveUnseenPrimary = ({ all, answers }: ClusterMembers): boolean =>
       (answers.length === 0 || answers.some(({ leader }) => leader?.startsWith(`${name}.`))),
   );
 
-export function measureWriteOutage(
-  record: FailoverRecord,
-  { cluster: { status }, members }: ClusterStatusContext,
-): WriteOutage {
-  const known = status?.lastFailover;
+export function measureWriteOutage(record: FailoverRecord, facts: ClusterStatusContext): WriteOutage {
+  const known = facts.cluster.status?.lastFailover;
   // The evidence disappears, so each outage is computed only once.
-  if (known?.at === record.at && known.to === record.to)
-    return { outage: known.outage, outageIsMinimum: known.outageIsMinimum };
-  const since = status?.unavailableSince;
+  const outage =
+    known?.at === record.at && known.to === record.to
+      ? { reason: known.reason, outage: known.outage, outageIsMinimum: known.outageIsMinimum }
+      : measureNewOutage(record, facts);
+  return applyPreviousPrimaryReport(outage, record, facts.members);
+}
+
+function measureNewOutage(record: FailoverRecord, { cluster, members }: ClusterStatusContext): WriteOutage {
+  const { reason } = record;
+  const since = cluster.status?.unavailableSince;
   const observedMs = (since && Date.parse(record.at) - Date.parse(since)) || 0;
-  const measuredMs =
-    record.reason === "transfer" ? measureSwitchoverMs(record, members.answers) : record.outageMs;
+  const measuredMs = reason === "transfer" ? measureSwitchoverMs(record, members) : record.outageMs;
   const reportedMs = Math.max(measuredMs ?? 0, getElectionDurationMs(record));
-  // A primary whose mysqld or disk hangs keeps sending heartbeats for some time after its last commit.
-  const isComplete = measuredMs !== undefined && record.reason !== "stalled";
+  const isComplete = measuredMs !== undefined && !mayHaveBegunEarlier(record, members);
   if (isComplete && observedMs <= reportedMs + CLOCK_TOLERANCE_MS)
-    return { outage: `${Math.round(reportedMs)}ms` };
-  return { outage: `${Math.round(Math.max(reportedMs, observedMs))}ms`, outageIsMinimum: true };
+    return { reason, outage: formatOutage(reportedMs) };
+  return { reason, outage: formatOutage(Math.max(reportedMs, observedMs)), outageIsMinimum: true };
+}
+
+/**
+ * The old primary knows best when writes stopped. An agent that reports no `fromTerm` also counts the
+ * heartbeats that it received after that.
+ */
+function measureSwitchoverMs(record: FailoverRecord, { answers }: ClusterMembers): number | undefined {
+  const closed = findPreviousPrimaryClosing(record, answers);
+  if (closed) return Date.parse(record.at) - Date.parse(closed.at);
+  return record.fromTerm === undefined ? undefined : record.outageMs;
+}
+
+/** A primary whose mysqld or disk hangs keeps sending heartbeats for some time after its last commit. */
+function mayHaveBegunEarlier(record: FailoverRecord, { answers }: ClusterMembers): boolean {
+  if (record.reason === "transfer") return false;
+  return (
+    record.reason === "stalled" || record.outageIsMinimum === true || mayOmitEarlierElections(record, answers)
+  );
+}
+
+/**
+ * Only the previous primary may know that it crashed or stalled, or that it sent heartbeats without a lease.
+ * It may not be reachable until later, so its report also corrects an outage that is already in the status.
+ */
+function applyPreviousPrimaryReport(
+  outage: WriteOutage,
+  record: FailoverRecord,
+  { answers }: ClusterMembers,
+): WriteOutage {
+  const closed = findPreviousPrimaryClosing(record, answers);
+  if (closed?.cause === undefined) return outage;
+  if (closed.cause === "mysqld-died") return { ...outage, reason: closed.cause };
+  const knownMs = Number.parseFloat(outage.outage ?? "0");
+  const closedMs = Date.parse(record.at) - Date.parse(closed.at);
+  const isStall = closed.cause === "stalled";
+  if (!isStall && closedMs <= knownMs) return outage;
+  return {
+    reason: isStall ? closed.cause : outage.reason,
+    outage: formatOutage(Math.max(knownMs, closedMs)),
+    outageIsMinimum: true,
+  };
+}
+
+const formatOutage = (ms: number): string => `${Math.round(ms)}ms`;
+
+/** Plans use this as their estimate, so it outlives later failovers and ignores incomplete measurements. */
+export function getLastSwitchover(
+  last: ClusterStatus["lastFailover"],
+  previous: ClusterStatus | undefined,
+): ClusterStatus["lastSwitchover"] {
+  const isMeasured = last?.reason === "transfer" && last.outageIsMinimum !== true && last.from !== last.to;
+  return isMeasured ? { at: last.at, outage: last.outage } : previous?.lastSwitchover;
 }

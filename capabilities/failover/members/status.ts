@@ -11,7 +11,7 @@ import {
   listRestartingInstances,
 } from "../../core/run/status/plannedRestarts";
 import { getLastMysqldExit } from "./mysqldExit";
-import { getUnavailableSince, measureWriteOutage } from "./outage";
+import { getLastSwitchover, getUnavailableSince, measureWriteOutage } from "./outage";
 import { describeLostMember, getUnresponsiveSince } from "./unresponsive";
 
 type Member = NonNullable<ClusterStatus["members"]>[number];
@@ -23,6 +23,7 @@ export function buildMembersStatus(facts: ClusterStatusContext): Partial<Cluster
   const { cluster, observed, members } = facts;
   const { instances = [] } = observed;
   const previous = cluster.status;
+  const lastFailover = buildLastFailover(facts) ?? previous?.lastFailover;
   return {
     instances: instances.filter(({ kind }) => kind === "voter").length,
     ready: `${members.ready.length}/${members.all.length}`,
@@ -37,7 +38,8 @@ export function buildMembersStatus(facts: ClusterStatusContext): Partial<Cluster
       ...(instance.volumeDeleted && { volumeDeleted: true }),
     })),
     unavailableSince: getUnavailableSince(facts),
-    lastFailover: buildLastFailover(facts) ?? previous?.lastFailover,
+    lastFailover,
+    lastSwitchover: getLastSwitchover(lastFailover, previous),
   };
 }
 
@@ -130,13 +132,12 @@ function buildLastFailover(facts: ClusterStatusContext): ClusterStatus["lastFail
   const { leader, answers } = facts.members;
   const record = leader?.lastFailover;
   if (!record || record.reason === "bootstrap") return undefined;
-  const { at, from, to, reason } = record;
+  const { at, from, to } = record;
   const discarded = answers.flatMap((member) => discardedSince(member, record)).join(",");
   return {
     at,
     ...(from !== undefined && { from }),
     to,
-    reason,
     ...measureWriteOutage(record, facts),
     ...(discarded !== "" && { discarded }),
   };

@@ -143,7 +143,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `Replica ${MEMBER} has a replication lag of {{ $value | humanizeDuration }}.`,
     remedy:
-      "Lag delays a failover, because the replica must catch up first. Look for long transactions and tables without a primary key.",
+      "A failover can be slow, and will be if every voting replica lags. The cluster's FaultTolerant condition says which applies. Look for long transactions, table locks on the replica and tables without a primary key.",
     page: "troubleshooting.md#symptoms",
   },
   {

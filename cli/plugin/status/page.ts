@@ -50,6 +50,7 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   commits: true,
   unavailableSince: true,
   lastFailover: true,
+  lastSwitchover: true,
   backup: true,
   restored: true,
   tls: true,

@@ -28,7 +28,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Restarting: NO_ACTION,
   Restoring: NO_ACTION,
   Growing: NO_ACTION,
-  Lagging: NO_ACTION,
+  Lagging: "wait for the replica to catch up, or fix the cause in the message",
   NotPublished: NO_ACTION,
   RestartPending: "none, unless spec.update.strategy is onDelete; in that case, delete the pods",
   WindowPending: "none, the change is applied in the next maintenance window",

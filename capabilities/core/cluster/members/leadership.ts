@@ -57,13 +57,23 @@ export function findLastPrimary(instances: readonly ObservedInstance[]): Observe
   return [...instances].sort((a, b) => ledTerm(b) - ledTerm(a))[0];
 }
 
-/** Heartbeats continue during a switchover, so only the old primary knows when writes stopped. */
-export function measureSwitchoverMs(
-  { at, from, term }: FailoverRecord,
+/** Returns the previous primary's own report of when and why it stopped accepting writes. */
+export function findPreviousPrimaryClosing(
+  { from, fromTerm, term }: FailoverRecord,
   answers: readonly MemberStatus[],
-): number | undefined {
+): MemberStatus["lastWritable"] {
   const closed = answers.find(({ name }) => name === from)?.lastWritable;
-  return closed?.term === term - 1 ? Date.parse(at) - Date.parse(closed.at) : undefined;
+  return closed && (closed.term === term - 1 || closed.term === fromTerm) ? closed : undefined;
+}
+
+/** An agent up to 0.4.0 measures only the last part of an outage that took several elections. */
+export function mayOmitEarlierElections(
+  { from, fromTerm, term }: FailoverRecord,
+  answers: readonly MemberStatus[],
+): boolean {
+  if (fromTerm !== undefined) return false;
+  const previous = answers.find(({ name }) => name === from);
+  return previous?.lastWritable !== undefined && previous.lastWritable.term < term - 1;
 }
 
 /** The old primary may have failed before it could transfer leadership. */

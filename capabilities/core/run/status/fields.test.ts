@@ -99,6 +99,7 @@ test("populates exactly the status fields that the CRD describes", () => {
   const ids = { clusterId: "c", formerClusterIds: ["b"], initialised: true };
   // shop-2 has responded before.
   const former = {
+    lastSwitchover: { at, outage: "120ms" },
     members: [
       { name: "shop-2", role: "replica" as const, ready: true, restartingSince: "2026-11-21T11:59:00Z" },
     ],
