@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { openFenceSessions } from "../mysqld/boot";
 import { needsAccountRepair } from "../mysqld/foreignTables";
+import { closeMysqldToClients } from "../mysqld/gate";
 import { saveLastGoodConfigIfMissing } from "../mysqld/lastGoodOptions";
 import type { ManagedMysqldOptions } from "../mysqld/options";
 import type { MysqldServer } from "../mysqld/server";
@@ -10,6 +11,7 @@ import type { MysqlSession } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { START_APPLIER_SQL, STOP_APPLIER_SQL } from "../mysqld/sql";
 import { isStartupUnfinished, reapplyStartupSettings } from "../mysqld/startupSteps";
+import { pollOnSharedTimer } from "../pollTimer";
 import { containsGtidText } from "../raft/logComparison";
 import type { RaftEvent, RaftTerm, MysqldAction } from "../raft/types";
 import { mayHaveLostUnflushedData } from "../store/record";
@@ -21,7 +23,7 @@ import type { ReplicationDelayControl, MemberMysqld } from "./control";
 import { setReplicationDelay } from "./delay";
 import { prefetchPromotionChecks, warmUpPromotionQueries } from "./actions/arm";
 import { ManagedMysqld } from "./managedMysqld";
-import { waitUntilWritersAreRerouted } from "./lateWriters";
+import { FollowerReaders } from "./followerReaders";
 import { CLIENT_HEAD_START_MS, PrimaryHealthMonitor } from "./monitor";
 import { ReplicationObserver } from "./observer";
 import type { MysqldActionPort } from "./port";
@@ -49,9 +51,8 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   private readonly monitor: PrimaryHealthMonitor;
   private readonly observer: ReplicationObserver;
   private readonly runner: MysqldActionRunner;
+  private readonly readers: FollowerReaders;
   private listener: ((event: RaftEvent) => void) | undefined;
-  /** Readers are admitted when this resolves. If it is undefined, they wait for the next `follow`. */
-  private lateWriters: Promise<void> | undefined;
   /** The term for which clients have connected ahead of a switchover. */
   private switchoverTerm: RaftTerm | undefined;
   /** After a recovery from a power loss, the transactions that must apply without an error. */
@@ -63,6 +64,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
       onExit: () => {
         this.monitor.stop();
         this.observer.stop();
+        this.readers.pause();
         this.emit({ type: "mysqldExited" });
       },
       onShutdown: () => this.emit({ type: "shutdown" }),
@@ -75,12 +77,21 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
       (error) => this.restartApplier(error),
     );
     this.runner = new MysqldActionRunner(this.server, this.monitor, (event) => this.onActionEnd(event));
+    this.readers = new FollowerReaders({
+      gate: this.server.lateWriters,
+      following: () => this.observer.following,
+      isOpen: () => this.observer.snapshot.offline === false,
+      runBetweenActions: (failureMessage, work) => this.runner.runInReceiverLane(failureMessage, work),
+      open: () => this.server.session("aside").query(DISABLE_OFFLINE_MODE_SQL),
+      close: () => closeMysqldToClients(this.server, "aside", this.server.limits.readOnlyMs),
+    });
+    pollOnSharedTimer(() => void this.readers.poll());
   }
 
   start(term: RaftTerm, verb: MysqldAction): void {
     if (verb.verb !== "readReceived" && verb.verb !== "closeAhead") this.observer.following = undefined;
-    if (verb.verb === "follow") this.lateWriters = waitUntilWritersAreRerouted(this.server);
-    if (verb.verb === "closeAhead") this.lateWriters = undefined;
+    if (verb.verb === "follow") this.readers.onFollow();
+    else if (verb.verb !== "readReceived") this.readers.pause();
     this.runner.start(term, verb);
     if (verb.verb === "stopReceiver" && verb.awaits !== undefined)
       prefetchPromotionChecks(this.server, term, verb.awaits);
@@ -232,7 +243,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     }
     if (event.type === "followed") {
       this.observer.following = event.term;
-      this.openForReaders(event.term);
+      this.readers.onFollowed();
     }
     if (event.type === "dataRecovered") this.replayAfterPowerLoss = event.leaderGtids;
     if (event.type === "cloned") this.replayAfterPowerLoss = "";
@@ -262,19 +273,6 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     this.switchoverTerm = term;
     void warmUpPromotionQueries(this.server);
     void this.server.openSessions(["monitor"]).catch(() => undefined);
-  }
-
-  /** Handles a recent primary. On any other member, the `follow` action has already admitted readers. */
-  private openForReaders(term: RaftTerm): void {
-    if (this.server.lateMs === 0) return;
-    const { lateWriters } = this;
-    const open = async (session: MysqlSession): Promise<void> => {
-      const isDue = this.observer.following === term && this.lateWriters === lateWriters;
-      if (isDue) await session.query(DISABLE_OFFLINE_MODE_SQL);
-    };
-    void lateWriters?.then(() =>
-      this.runner.runInReceiverLane("failed to turn off offline_mode for readers", open),
-    );
   }
 
   private emit(event: RaftEvent): void {

@@ -80,6 +80,7 @@ export const DISABLE_OFFLINE_MODE_SQL = "SET GLOBAL offline_mode=OFF";
 export const followPrimary: MysqldActionHandler<"follow"> = async (context, action) => {
   await context.server.logins.rejectClients();
   context.check();
+  await rejectLateWriters(context);
   const stays = action.isConnected === true && (await canStayConnected(context, action));
   if (stays) return { type: "followed", term: context.term };
   if (action.unhurried === true && context.server.armedWith > 0) await context.query(WAIT_FOR_REROUTING);
@@ -183,9 +184,16 @@ async function canStayConnected(context: MysqldActionContext, action: FollowActi
   );
 }
 
-/** A former primary accepts readers only later (see MysqldLimits.lateMs). */
+/** A member to which writers may still be routed accepts readers only later (followerReaders.ts). */
 async function acceptReaders(context: MysqldActionContext): Promise<void> {
-  if (context.server.lateMs === 0) await context.query(DISABLE_OFFLINE_MODE_SQL);
+  if (context.server.lateWriters.decide() === "admit") await context.query(DISABLE_OFFLINE_MODE_SQL);
+}
+
+/** A leader that published itself may have stepped down before it closed. An armed one has been fenced. */
+async function rejectLateWriters({ server, check }: MysqldActionContext): Promise<void> {
+  if (server.armedWith >= 0 || server.lateWriters.decide() !== "reject") return;
+  await closeMysqldToClients(server, "follow", server.limits.readOnlyMs);
+  check();
 }
 
 /**
