@@ -11,6 +11,7 @@ import { startAgent } from "./startup";
 import { writeClientOptions } from "./clientOptions";
 import { mayStoredObjectsReadInsertIds } from "./drain/insertIds";
 import { ReplicaDrain } from "./drain/replicaDrain";
+import { createExecutedGtidsReader } from "./drain/successorWait";
 import { SwitchoverDrain } from "./drain/switchoverDrain";
 import { getPeerHost, readAgentEnv, type AgentEnv } from "./env";
 import { findInstanceFence, stopMysqldWhenFenced } from "./fence/fence";
@@ -330,6 +331,16 @@ function createClientRouting(
   return { publisher, proxies, publications, clientDrain: { replica, switchover } };
 }
 
+/** Creates what a terminating primary needs to decide how long it keeps serving. */
+function createTerminationPorts({ target, mysql, peers }: MainDependencies) {
+  return {
+    drainGraceMs: () => target.drainGraceMs(),
+    deletionGraceMs: () => target.deletionGraceMs(),
+    shutdownLeftMs: () => mysql.getShutdownRemainingMs(),
+    executed: createExecutedGtidsReader(mysql.often, (peer) => fetchPeerStatus(peers, peer)),
+  };
+}
+
 /** Creates the topology and the components that depend on it. */
 function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readonly metrics: AgentMetrics } {
   const { env, log, store, intents, peers, certificates, mysql, target, fatal, sha256, refused } = parts;
@@ -357,7 +368,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     peers,
     publications,
     clientDrain,
-    drainGraceMs: () => target.drainGraceMs(),
+    ...createTerminationPorts(parts),
     traffic: metrics.traffic,
     intent: () => intents.current(),
     clock: systemClock,

@@ -27,3 +27,35 @@ export async function runWithinGracePeriod<T>(
   }
   return undefined;
 }
+
+export interface TerminationLimits extends Pick<EndpointPublishTarget, "deletionGraceMs"> {
+  /** Returns the time until the supervisor kills mysqld. A longer grace period does not extend it. */
+  readonly shutdownLeftMs: () => number;
+  /** Monotonic ms. */
+  readonly now: () => number;
+}
+
+/**
+ * Counts down the grace period of a pod that has just begun to terminate. As the target of
+ * `runWithinGracePeriod`, it makes `minGraceMs` the time that must still be left.
+ */
+export class RemainingGracePeriod {
+  private readonly startedAt: number;
+  private totalMs: number | undefined;
+
+  constructor(private readonly limits: TerminationLimits) {
+    this.startedAt = limits.now();
+  }
+
+  /** Rereads the grace period. If that fails, the last known one still applies. */
+  async deletionGraceMs(): Promise<number> {
+    this.totalMs = (await this.limits.deletionGraceMs()) ?? this.totalMs;
+    return this.leftMs();
+  }
+
+  /** Returns 0 while the grace period is unknown. */
+  leftMs(): number {
+    const { shutdownLeftMs, now } = this.limits;
+    return Math.max(0, Math.min(this.startedAt + (this.totalMs ?? 0) - now(), shutdownLeftMs()));
+  }
+}

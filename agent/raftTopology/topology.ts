@@ -36,7 +36,7 @@ import type {
 } from "../topology/topology";
 import { updateCatchUpThrottle, NO_CATCH_UP_THROTTLE } from "./catchUp";
 import { getDataSwapReadiness } from "./swapReadiness";
-import { NodeDrainDelay, type DrainDelayDependencies } from "./drainDelay";
+import { listSuccessorCandidates, NodeDrainDelay, type DrainDelayDependencies } from "./drainDelay";
 import { buildAnnouncementEvent } from "./eventTexts";
 import { createPrimaryGate } from "./gate";
 import { summariseRaftMember } from "./member";
@@ -48,7 +48,10 @@ import { isRaftMemberReady, isServingAsPrimary, type ServingStateInput } from ".
 import { selectRaftSwitchoverTarget } from "./switchoverTarget";
 import { createRaftMetricsObserver } from "./traffic";
 
-export interface RaftTopologyOptions {
+export interface RaftTopologyOptions extends Pick<
+  DrainDelayDependencies,
+  "deletionGraceMs" | "shutdownLeftMs" | "executed"
+> {
   readonly instance: string;
   /** True for a witness, which has no mysqld and no data. */
   readonly dataless: boolean;
@@ -95,8 +98,12 @@ class RaftTopology implements ReplicationTopology {
       graceMs: options.drainGraceMs,
       getConfiguredDelayMs: () => options.intent()?.drainDelayMs,
       canSwitchOver: () => isReplaceablePrimary(this.runner.snapshot()),
-      drainClients: () => this.drainTerminatingPrimary(),
-      shutDown: () => this.close(),
+      deletionGraceMs: options.deletionGraceMs,
+      shutdownLeftMs: options.shutdownLeftMs,
+      executed: options.executed,
+      listCandidates: () => listSuccessorCandidates(this.runner.snapshot(), clock.now()),
+      drainClients: (to) => this.drainTerminatingPrimary(to),
+      shutDown: (to) => this.shutDown(to),
       clock,
       log: options.log,
     });
@@ -150,12 +157,17 @@ class RaftTopology implements ReplicationTopology {
     void this.drainDelay.onPodTerminating();
   }
 
-  private async drainTerminatingPrimary(): Promise<void> {
-    const target = selectRaftSwitchoverTarget(this.runner.snapshot(), undefined, this.options.clock.now());
-    if ("reason" in target) return;
-    const to = await this.options.clientDrain?.switchover.beforeStop(target.to);
-    // A shutdown alone might choose a member that still has readers.
-    if (to !== undefined) this.runner.post({ type: "transfer", to, reason: "the pod is shutting down" });
+  private async drainTerminatingPrimary(to: string | undefined): Promise<string | undefined> {
+    const target = selectRaftSwitchoverTarget(this.runner.snapshot(), to, this.options.clock.now());
+    return "reason" in target ? undefined : this.options.clientDrain?.switchover.beforeStop(target.to);
+  }
+
+  /** A shutdown alone might choose a member that still has readers, or has just begun a long transaction. */
+  private shutDown(to: string | undefined): void {
+    const { clock } = this.options;
+    if (to !== undefined && "to" in selectRaftSwitchoverTarget(this.runner.snapshot(), to, clock.now()))
+      this.runner.post({ type: "transfer", to, reason: "the pod is shutting down" });
+    this.close();
   }
 
   member(): MemberSummary {
@@ -164,13 +176,14 @@ class RaftTopology implements ReplicationTopology {
 
   report(): TopologyStatusReport {
     const snapshot = this.options.mysql.snapshot();
-    return buildRaftStatusReport({
+    const report = buildRaftStatusReport({
       ...this.captureServingState(),
       wall: Date.now(),
       snapshot,
       catchUp: this.catchUp.slowed,
       drainDelayMs: this.drainDelay.ms,
     });
+    return { ...report, phase: report.phase + this.drainDelay.describeCatchUpWait() };
   }
 
   history(): MemberHistory {

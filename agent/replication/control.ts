@@ -30,6 +30,8 @@ export interface MemberSettingsControl {
   setSite(site: SiteIntent): void;
   /** Sets whether the whole cluster is being stopped. */
   setStopped(stopped: boolean): void;
+  /** Returns the time until the supervisor of a terminating pod kills mysqld. */
+  getShutdownRemainingMs(): number;
   /** Starts the next agent from this bundle. @throws Error with the supervisor's reason */
   tryBundle(path: string): Promise<void>;
   /** Why the last bundle that was sent is not in use. */

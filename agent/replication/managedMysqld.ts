@@ -146,7 +146,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     return Promise.resolve();
   }
 
-  private getShutdownRemainingMs(): number {
+  getShutdownRemainingMs(): number {
     return this.shutdownDeadline === undefined
       ? DEFAULT_STOP_TIMEOUT_MS
       : Math.max(0, this.shutdownDeadline - performance.now());
