@@ -3,12 +3,12 @@
  * both sites continuously increment one row. Configure with `N=100 SEED=7`. `MEMBERS=1` is lighter, but then
  * neither site can fail over.
  */
-import { existsSync } from "node:fs";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SitePrimaryClient } from "../../../../capabilities/core/run/siteClients";
 import { switchOverSites } from "../../../../capabilities/failover/sites/siteSwitchover";
 import { CounterWorkload, CREATE_COUNTER_STATEMENTS, READ_COUNTER_SQL } from "../../../kit/clients/counter";
+import { freezeInCgroup } from "../../../kit/process/cgroupFreezer";
 import { connectAsApplication } from "../../../kit/process/cluster";
 import { createSeededRandom } from "../../../kit/random";
 import { sleep, waitUntil } from "../../../kit/waits";
@@ -49,10 +49,9 @@ const FAULTS: Readonly<Record<string, (target: FaultTarget) => Promise<unknown>>
   "mysqld killed": async ({ mysqld }) => process.kill(mysqld, "SIGKILL"),
   "agent killed": async ({ agent }) => process.kill(agent, "SIGKILL"),
   async frozen({ mysqld, agent, awayMs }) {
-    for (const pid of [mysqld, agent]) process.kill(pid, "SIGSTOP");
+    const thaw = freezeInCgroup([mysqld, agent]);
     await sleep(awayMs);
-    // The supervisor may have killed them in the meantime.
-    for (const pid of [mysqld, agent]) if (existsSync(`/proc/${pid}`)) process.kill(pid, "SIGCONT");
+    thaw();
   },
   async "link cut"({ site, awayMs }) {
     await sites.stopLink(site);
