@@ -47,9 +47,10 @@ export async function createKeylessTable(cluster: IncidentCluster, rows: number)
   await Promise.all(replicas.map((one) => measureBacklogMs(one, { startedAt: Date.now(), gtids })));
 }
 
-export function startBacklog(cluster: IncidentCluster, primary: Member): Promise<Backlog> {
+export function startBacklog(cluster: IncidentCluster, primary: Member, updates = 1): Promise<Backlog> {
   return withConnection(cluster, primary, async (connection) => {
-    await connection.query(`UPDATE ${KEYLESS_TABLE} SET n = n + 1`);
+    for (let done = 0; done < updates; done++)
+      await connection.query(`UPDATE ${KEYLESS_TABLE} SET n = n + 1`);
     return { startedAt: Date.now(), gtids: await readExecutedGtids(connection) };
   });
 }

@@ -3,10 +3,12 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { parseDurationMs } from "../../../api/kinds/duration";
+import { applyClusterDefaults } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { resolvePodPathOnHost } from "../../../sandbox/faults";
+import { kubectl } from "../../../sandbox/kube";
 import { connectWithCredentials } from "../../kit/clients/member";
 import { applyCluster, deleteNamespace } from "../../kit/cluster/create";
 import { readCluster, readMemberStatuses, readSecret, type ClusterRef } from "../../kit/cluster/read";
@@ -32,6 +34,13 @@ export interface MemberRoles {
   readonly replicas: readonly Member[];
 }
 
+/** Shortens the pods' grace period, because nothing needs an orderly shutdown. */
+export async function deleteIncidentCluster(): Promise<void> {
+  await kubectl(["delete", "namespace", CLUSTER.namespace, "--ignore-not-found", "--wait=false"]);
+  await kubectl(["-n", CLUSTER.namespace, "delete", "pods", "--all", "--grace-period=1", "--wait=false"]);
+  await deleteNamespace(CLUSTER.namespace, RECOVERY_TIMEOUT_MS);
+}
+
 export class IncidentCluster {
   readonly clients: FailoverTrialClients;
   /** The host path of each pod's root directory, by pod UID. */
@@ -47,11 +56,11 @@ export class IncidentCluster {
 
   /** Replaces any existing cluster. */
   static async create(build: Build, topology: "raft" | "group"): Promise<IncidentCluster> {
-    await deleteNamespace(CLUSTER.namespace);
+    await deleteIncidentCluster();
     await applyCluster(CLUSTER, { topology, version: undefined });
     const subject = await PorpoiseTrialCluster.attach(CLUSTER, { isNew: true });
-    const timeout = (await readCluster(CLUSTER))?.spec?.failover?.electionTimeout ?? "1s";
-    return new IncidentCluster(build, subject, parseDurationMs(timeout));
+    const { failover } = applyClusterDefaults((await readCluster(CLUSTER))?.spec ?? {});
+    return new IncidentCluster(build, subject, parseDurationMs(failover.electionTimeout));
   }
 
   /** Stops the clients and the watches. The cluster keeps running. */

@@ -16,17 +16,17 @@ import { FailoverTrialClients } from "../trials/clients";
 import { verifyTrialData } from "../trials/trial";
 import { assertProgramOfBuild, hashFile, type Build } from "./builds";
 import type { TrialMeasurements } from "./record";
-import { countKills } from "./supervisorLog";
+import { countInterventions } from "./supervisorLog";
 
 const WRITERS = 4;
 const PAUSE_MS = 20;
 /** Each process gets only a fraction of a core. */
-const STARVED_TIMEOUT_MS = 300_000;
+const STARVED_TIMEOUT_MS = 120_000;
 
 export class ContendedCluster {
   private readonly clients: FailoverTrialClients;
   /** What earlier trials on this cluster have reported. The first election forms the cluster. */
-  private reported = { mysqldKills: 0, watchdogKills: 0, term: 1 };
+  private reported = { mysqldKills: 0, watchdogKills: 0, suspensions: 0, term: 1 };
 
   private constructor(
     private readonly build: Build,
@@ -64,11 +64,12 @@ export class ContendedCluster {
     const { acknowledged, lost, divergent } = await verifyTrialData({ readMemberData }, [{ run, entries }]);
     if (lost.length + divergent.length === 0) clients.deleteLog();
     const before = this.reported;
-    this.reported = { ...countKills(Object.values(this.readLogs()).join("\n")), term };
+    this.reported = { ...countInterventions(Object.values(this.readLogs()).join("\n")), term };
     return {
       downtimeMs: findLongestWriteGap(entries, { from, to: Infinity })?.ms,
       watchdogKills: this.reported.watchdogKills - before.watchdogKills,
       mysqldKills: this.reported.mysqldKills - before.mysqldKills,
+      suspensions: this.reported.suspensions - before.suspensions,
       elections: term - before.term,
       acknowledged,
       lost: lost.length,

@@ -1,7 +1,7 @@
 /** Row 5: in a group, an idle transaction on each replica holds up an ALTER, and then the primary changes. */
 import type { Connection } from "mysql2/promise";
 import { readCluster } from "../../kit/cluster/read";
-import { waitFor } from "../../kit/waits";
+import { sleep, waitFor } from "../../kit/waits";
 import { prepareSwitchoverRequest } from "../trials/porpoise";
 import { waitForStableEndpoints } from "../trials/trial";
 import { CLUSTER } from "./cluster";
@@ -11,6 +11,8 @@ import { waitForFailover, type Incident, type IncidentContext } from "./trial";
 const TABLE = "altered";
 /** An agent looks for the cause after 5 s of lag, and the controller then has to copy it into the status. */
 const CAUSE_TIMEOUT_MS = 15_000;
+/** A Raft cluster refuses a switchover at this lag. After much longer, even a group of release 0.4.0 does. */
+const LAG_AT_SWITCHOVER_MS = 3_500;
 
 type GroupFault = (context: IncidentContext, capMs: number, closeReaders: () => void) => ReturnType<Incident>;
 
@@ -26,9 +28,11 @@ export const changePrimaryBehindReaders =
       await writer.query(`CREATE TABLE IF NOT EXISTS ${TABLE} (id INT PRIMARY KEY)`);
       await Promise.all(readers.map(openIdleTransaction));
       await writer.query(`ALTER TABLE ${TABLE} COMMENT = '${Date.now()}'`);
-      const causeNamed = await isReaderNamedInStatus(readers);
+      const causeNamed = isReaderNamedInStatus(readers);
+      await (fault === "killed" ? causeNamed : sleep(LAG_AT_SWITCHOVER_MS));
       await waitForStableEndpoints(cluster.subject);
-      return { causeNamed, ...(await (fault === "killed" ? kill : switchOver)(context, capMs, close)) };
+      const findings = await (fault === "killed" ? kill : switchOver)(context, capMs, close);
+      return { ...findings, causeNamed: await causeNamed };
     } finally {
       close();
     }
@@ -58,7 +62,7 @@ const switchOver: GroupFault = async (context, capMs, closeReaders) => {
   const requestSwitchover = await prepareSwitchoverRequest(CLUSTER, context.primary.pod);
   const at = Date.now();
   const { status, body } = await requestSwitchover();
-  if (status === 409) return { at, switchoverRefused: true, capped: false };
+  if (status === 409) return { at, switchoverRefused: true, refusal: body, capped: false };
   if (status >= 300) throw new Error(`the switchover request failed with HTTP ${status}: ${body}`);
   return {
     at,

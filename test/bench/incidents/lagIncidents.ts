@@ -19,8 +19,12 @@ import { waitForFailover, type Incident, type IncidentContext } from "./trial";
 
 type PrimaryLoss = "mysqld-sigkill" | "cable-pulled";
 
-/** The fault comes once both agents know of the lag, as they would in an incident that nobody timed. */
+/** An agent that reports less lag than this has caught up. */
 const VISIBLE_LAG_MS = 1_000;
+/** More than an ordinary switchover accepts (MAX_SWITCHOVER_LAG_MS). */
+const LAG_AT_TERMINATION_MS = 3_000;
+/** The default of `failover.drainDelay`. */
+const DRAIN_DELAY_MS = 15_000;
 /** The last events reach the relay logs within this time after a fault, and no promotion is as fast. */
 const IN_FLIGHT_MS = 20;
 
@@ -95,7 +99,7 @@ async function readReceivedGtids(connection: Connection): Promise<GtidSet> {
 export const killPrimaryWhileBothLag: Incident = async (context) => {
   const { cluster, primary } = context;
   const inject = await cluster.subject.prepare("mysqld-sigkill", primary.pod.instance);
-  const backlog = await makeBothLag(context);
+  const backlog = await makeBothLag(context, VISIBLE_LAG_MS, 1);
   const { at } = await inject();
   const [restartedAt, backlogMs] = await Promise.all([
     waitForRestart(primary),
@@ -114,19 +118,24 @@ function waitForRestart({ ip, status: before }: Member): Promise<number> {
   });
 }
 
+/**
+ * An evicted primary keeps serving for `failover.drainDelay`, which would hide a short backlog. Further UPDATEs
+ * therefore cover that delay, and the backlog is measured from its end. `updateMs` is the cost of one UPDATE.
+ */
 export const terminatePrimaryWhileBothLag =
-  (how: "deleted" | "evicted"): Incident =>
+  (how: "deleted" | "evicted", updateMs: number): Incident =>
   async (context) => {
     const { cluster, primary } = context;
     // Preparing the deletion also serves an eviction, because `waitForRejoin` then waits for a new pod.
     const deletePod = await cluster.subject.prepare("pod-deleted", primary.pod.instance);
-    const backlog = await makeBothLag(context);
+    const delayMs = how === "evicted" ? DRAIN_DELAY_MS : 0;
+    const backlog = await makeBothLag(context, LAG_AT_TERMINATION_MS, 1 + Math.ceil(delayMs / updateMs));
     const [injected, backlogMs] = await Promise.all([
       (how === "deleted" ? deletePod() : evictWithRetries(primary)).then(async (fault) => {
         await waitForFailover(context, fault.at);
         return fault;
       }),
-      measureShortestBacklogMs(context.replicas, { ...backlog, startedAt: Date.now() }),
+      measureShortestBacklogMs(context.replicas, { ...backlog, startedAt: Date.now() + delayMs }),
     ]);
     await cluster.subject.waitForRejoin(primary.pod.instance, RECOVERY_TIMEOUT_MS);
     return { ...injected, backlogMs };
@@ -143,10 +152,14 @@ async function evictWithRetries({ key }: Member): Promise<InjectedFault & Incide
   return { at, refusedEvictions: attempts - 1 };
 }
 
-async function makeBothLag({ cluster, primary, replicas }: IncidentContext): Promise<Backlog> {
+async function makeBothLag(
+  { cluster, primary, replicas }: IncidentContext,
+  leastLagMs: number,
+  updates: number,
+): Promise<Backlog> {
   await waitForStableEndpoints(cluster.subject);
-  const backlog = await startBacklog(cluster, primary);
-  await Promise.all(replicas.map((replica) => waitForLag(replica, (lagMs) => lagMs >= VISIBLE_LAG_MS)));
+  const backlog = await startBacklog(cluster, primary, updates);
+  await Promise.all(replicas.map((replica) => waitForLag(replica, (lagMs) => lagMs >= leastLagMs)));
   return backlog;
 }
 

@@ -7,10 +7,11 @@
  * - N=10, BASELINE_N=3: trials per row, and per incident in row 2. The current build runs STALLS (2 × N)
  *   trials in row 6 and CUTS (5 × N) in row 7.
  * - FORMATIONS, MINUTES: the size of row 8. Both default to 3 × N, and BASELINE_FORMATIONS and
- *   BASELINE_MINUTES to 3 × BASELINE_N. BUSY_LOOPS sets its load and defaults to six per core.
+ *   BASELINE_MINUTES to 3 × BASELINE_N. BUSY_LOOPS sets its load and defaults to five per core.
  * - BACKLOG_S=10: how long a replica needs for the UPDATE. BACKLOG_ROWS sets the table's size instead.
  * - READER_CAP_S=20: how long the readers of row 5 stay open after the fault.
  * - RESUME=1: runs only the trials that have not completed.
+ * - LOGS=1: keeps the members' logs of every trial, and not only of those that went wrong.
  * - INSTALL=0: keeps the installed operator. Every trial still checks which build the pods run.
  *
  * Saves each trial in out/incidents/, prints a Markdown table and writes docs/figures/incidents.json.
@@ -20,7 +21,6 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { formatCount } from "../../../lib/formatCount";
 import { isSandboxRunning, startSandbox } from "../../../sandbox/lifecycle";
-import { deleteNamespace } from "../../kit/cluster/create";
 import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { describeHostMachine, publishBenchmarkResult, TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
 import {
@@ -30,7 +30,7 @@ import {
   SANDBOX_TROUBLESHOOTING_HINTS,
 } from "../../kit/command/terminal";
 import { installBuild, prepareBuild, resolveCommit, type Build } from "./builds";
-import { CLUSTER } from "./cluster";
+import { deleteIncidentCluster } from "./cluster";
 import { runContentionRow } from "./contention";
 import {
   BUILD_NAMES,
@@ -90,7 +90,7 @@ async function main(): Promise<void> {
     readerCapMs: readPositiveNumberFromEnv("READER_CAP_S", 20) * 1_000,
     stop: stop.signal,
   };
-  const busyLoops = readPositiveNumberFromEnv("BUSY_LOOPS", 6 * availableParallelism());
+  const busyLoops = readPositiveNumberFromEnv("BUSY_LOOPS", 5 * availableParallelism());
   const selected = await Promise.all(
     names.map(async (name) => ({
       name,
@@ -129,13 +129,13 @@ async function runOnSandbox({ build, trials: all }: BuildRun, settings: SandboxR
   const trials = all.filter(({ row }) => row !== 8);
   if (trials.length === 0 || settings.stop.aborted) return;
   if (!(await isSandboxRunning())) await runTimedStep("starting the three-node sandbox", startSandbox);
-  await deleteNamespace(CLUSTER.namespace);
+  await deleteIncidentCluster();
   if (process.env["INSTALL"] !== "0")
     await runTimedStep(`installing ${build.commit} (${build.name})`, () => installBuild(build));
   try {
     await runSandboxRows(build, trials, settings);
   } finally {
-    await runTimedStep("deleting the cluster", () => deleteNamespace(CLUSTER.namespace));
+    await runTimedStep("deleting the cluster", deleteIncidentCluster);
   }
 }
 

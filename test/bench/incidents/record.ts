@@ -3,7 +3,7 @@ import type { BuildName, PlannedTrial } from "./plan";
 
 /** The measurements that only some incidents have. */
 export interface IncidentFindings {
-  /** How long the faster replica needed for the UPDATE. In rows 3 and 4, this counts from the fault. */
+  /** How long the faster replica needed for the UPDATE. In rows 3 and 4, this counts from the fault, or from the end of an eviction's drain delay. */
   readonly backlogMs?: number;
   /** Row 2: the new primary is the lagging replica, another replica or the former primary. */
   readonly winner?: "laggard" | "replica" | "former";
@@ -16,6 +16,8 @@ export interface IncidentFindings {
   /** Row 5: writes were still blocked when the benchmark closed the readers, so the downtime is a minimum. */
   readonly capped?: boolean;
   readonly switchoverRefused?: boolean;
+  /** The agent's response to a switchover that it refused. */
+  readonly refusal?: string;
   /** Row 5: the cluster's status named a reader's connection. */
   readonly causeNamed?: boolean;
   /** Rows 6 and 7: how long the fault lasted. */
@@ -25,6 +27,8 @@ export interface IncidentFindings {
   readonly reportedIsMinimum?: boolean;
   /** Row 8: the kills that the supervisors' logs attribute to the watchdog. */
   readonly watchdogKills?: number;
+  /** Row 8: how often the watchdog suspended mysqld. */
+  readonly suspensions?: number;
 }
 
 export interface ClientFindings {

@@ -49,7 +49,7 @@ export async function recordTrial(
   const needlessKills = trial.row === 6 || trial.row === 8 ? mysqldKills : 0;
   const name = `${build.name}-${trial.incident}-${trial.index}`;
   const logs =
-    failed !== undefined || lost + divergent + clones + needlessKills > 0
+    process.env["LOGS"] === "1" || failed !== undefined || lost + divergent + clones + needlessKills > 0
       ? relative(CHECKOUT_ROOT, await attempt.keepLogs(join("incidents/logs", name), JSON.stringify(outcome)))
       : undefined;
   const record: IncidentRecord = {

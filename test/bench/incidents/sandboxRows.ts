@@ -30,14 +30,17 @@ const LENGTHENED_TIMEOUT_MS = 70_000;
 /** The run gives up on a build whose trials fail this often in succession. */
 const MAX_CONSECUTIVE_FAILURES = 3;
 
-const listIncidents = (readerCapMs: number): Partial<Record<IncidentName, Incident>> => ({
+const listIncidents = ({
+  backlog,
+  readerCapMs,
+}: SandboxRunSettings): Partial<Record<IncidentName, Incident>> => ({
   killed: losePrimary("mysqld-sigkill"),
   "killed-one-lags": losePrimaryWhileOneLags("mysqld-sigkill"),
   lost: losePrimary("cable-pulled"),
   "lost-one-lags": losePrimaryWhileOneLags("cable-pulled"),
   "killed-both-lag": killPrimaryWhileBothLag,
-  "deleted-both-lag": terminatePrimaryWhileBothLag("deleted"),
-  "evicted-both-lag": terminatePrimaryWhileBothLag("evicted"),
+  "deleted-both-lag": terminatePrimaryWhileBothLag("deleted", backlog.targetMs),
+  "evicted-both-lag": terminatePrimaryWhileBothLag("evicted", backlog.targetMs),
   "group-killed": changePrimaryBehindReaders("killed", readerCapMs),
   "group-switchover": changePrimaryBehindReaders("switchover", readerCapMs),
   frozen: stall("frozen"),
@@ -130,7 +133,7 @@ class TopologyRun {
     cluster: IncidentCluster,
     { incident: name, index }: PlannedTrial,
   ): Promise<TrialMeasurements> {
-    const incident = listIncidents(this.settings.readerCapMs)[name];
+    const incident = listIncidents(this.settings)[name];
     if (!incident) throw new Error(`the incident ${name} does not run on the sandbox`);
     const measured = await runIncidentTrial(cluster, incident, index);
     return measured.backlogMs === undefined

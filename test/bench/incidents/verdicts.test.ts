@@ -14,6 +14,7 @@ const trial = (incident: IncidentName, fields: Partial<IncidentRecord> = {}): In
   trialMs: 10_000,
   load: 12,
   downtimeMs: 1_000,
+  backlogMs: 10_000,
   clientErrors: 0,
   mysqldKills: 0,
   poolReadOnlyErrors: 0,
@@ -81,6 +82,18 @@ describe("the verdict of a row", () => {
         trial("killed-both-lag", { restartMs: 9_000 }),
         trial("killed-both-lag", { downtimeMs: 6_100, restartMs: 4_000 }),
       ],
+    ],
+    [
+      "3",
+      "inconclusive",
+      "the backlog ends soon after the restart",
+      [trial("killed-both-lag", { restartMs: 8_000 })],
+    ],
+    [
+      "4",
+      "inconclusive",
+      "the drain delay outlasted the backlog",
+      [trial("evicted-both-lag", { backlogMs: -500 })],
     ],
     ["4", "met", "the primary waited", [trial("evicted-both-lag", { backlogMs: 10_000 })]],
     [

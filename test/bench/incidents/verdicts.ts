@@ -70,6 +70,7 @@ const evaluateOneLaggard =
     const plain = listDowntimes(select(trials, withoutLag));
     const ratio =
       judged.length > 0 && plain.length > 0 ? Math.max(...judged) / Math.max(...plain) : undefined;
+    const unknown = count(lagged, ({ onlyLaggardHadLastCommits }) => onlyLaggardHadLastCommits === undefined);
     const exemptTimes = exempt.length === 0 ? "" : `, which took ${formatTimes(listDowntimes(exempt))}`;
     return {
       isMet: ratio === undefined ? undefined : ratio <= MAX_LAG_RATIO,
@@ -79,22 +80,45 @@ const evaluateOneLaggard =
         `without ${formatTimes(plain)}`,
         `the laggard became primary in ${countOf(lagged, ({ winner }) => winner === "laggard")}`,
         `only it had the last commits in ${exempt.length}${exemptTimes}`,
+        ...(unknown > 0 ? [`that could not be seen in ${unknown}`] : []),
       ].join("; "),
     };
   };
 
-/** Compares each trial's downtime with another time of that trial, and judges the worst. */
-const evaluateAgainst =
-  (field: "restartMs" | "backlogMs", label: string, limit: number) =>
-  (trials: Trials): Finding => {
-    const ratio = Math.max(...trials.map((trial) => (trial.downtimeMs ?? Infinity) / (trial[field] ?? 0)));
-    const times = formatTimes(trials.flatMap((trial) => trial[field] ?? []));
-    return {
-      isMet: ratio <= limit,
-      ratio,
-      summary: `${formatTimes(listDowntimes(trials))}; ${label} ${times}`,
-    };
+/** A trial shows nothing if waiting for the whole backlog would also have met the goal. */
+function evaluateRestart(trials: Trials): Finding {
+  const ratio = Math.max(...trials.map(({ downtimeMs = Infinity, restartMs = 0 }) => downtimeMs / restartMs));
+  const isTooShort = ({ backlogMs = 0, restartMs = 0 }: IncidentRecord): boolean =>
+    backlogMs <= MAX_RESTART_RATIO * restartMs;
+  const tooShort = count(trials, isTooShort);
+  return {
+    isMet: ratio > MAX_RESTART_RATIO ? false : tooShort < trials.length / 2 || undefined,
+    ratio,
+    summary: [
+      formatTimes(listDowntimes(trials)),
+      `restart ${formatTimes(trials.flatMap(({ restartMs }) => restartMs ?? []))}`,
+      ...(tooShort > 0 ? [`the backlog was too short in ${tooShort}`] : []),
+    ].join("; "),
   };
+}
+
+/** A trial shows nothing if the replicas had caught up before the primary would have stopped in any case. */
+function evaluateTermination(all: Trials): Finding {
+  const trials = all.filter(({ backlogMs = 0 }) => backlogMs > 0);
+  const ratios = trials.map(({ downtimeMs = Infinity, backlogMs = 0 }) => downtimeMs / backlogMs);
+  const ratio = ratios.length === 0 ? undefined : Math.max(...ratios);
+  return {
+    isMet:
+      ratio !== undefined && ratio > MAX_BACKLOG_RATIO ? false : trials.length === all.length || undefined,
+    ratio,
+    summary: [
+      `deleted ${formatTimes(listDowntimes(select(trials, "deleted-both-lag")))}`,
+      `evicted ${formatTimes(listDowntimes(select(trials, "evicted-both-lag")))}`,
+      `backlog ${formatTimes(trials.flatMap(({ backlogMs }) => backlogMs ?? []))}`,
+      ...(trials.length < all.length ? [`the backlog was too short in ${all.length - trials.length}`] : []),
+    ].join("; "),
+  };
+}
 
 function evaluateGroup(trials: Trials): Finding {
   const [crashes, switchovers] = [select(trials, "group-killed"), select(trials, "group-switchover")];
@@ -217,14 +241,14 @@ export const GOALS: readonly Goal[] = [
     incident: "Both replicas lag; mysqld is killed",
     goal: `Each is within ${MAX_RESTART_RATIO} times the old primary's restart`,
     includes: inRow(3),
-    evaluate: evaluateAgainst("restartMs", "restart", MAX_RESTART_RATIO),
+    evaluate: evaluateRestart,
   },
   {
     id: "4",
     incident: "Both replicas lag; the pod is deleted or evicted",
     goal: `Each is within ${MAX_BACKLOG_RATIO} times the backlog`,
     includes: inRow(4),
-    evaluate: evaluateAgainst("backlogMs", "backlog", MAX_BACKLOG_RATIO),
+    evaluate: evaluateTermination,
   },
   {
     id: "5",
