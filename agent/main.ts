@@ -343,7 +343,7 @@ function createTerminationPorts({ target, mysql, peers }: MainDependencies) {
 
 /** Creates the topology and the components that depend on it. */
 function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readonly metrics: AgentMetrics } {
-  const { env, log, store, intents, peers, certificates, mysql, target, fatal, sha256, refused } = parts;
+  const { env, log, store, intents, peers, certificates, mysql, fatal, sha256, refused } = parts;
   const { now } = systemClock;
   const { instance } = env;
   const { publisher, proxies, publications, clientDrain } = createClientRouting(parts, {

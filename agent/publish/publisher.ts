@@ -23,6 +23,7 @@ import {
   hasSameEndpointIps,
   type EndpointPublishOutcome,
   type PublishedServiceName,
+  type StoredEndpointSlice,
 } from "./conditionalWrite";
 import { recordEventWithRetries } from "./events";
 import type { PrimaryServiceWatcher } from "./primaryService";
@@ -380,12 +381,18 @@ class TargetPublisher implements EndpointPublisher {
       : write;
   }
 
+  /** @throws if the API server is unreachable. */
+  private async readPrimarySlice(): Promise<StoredEndpointSlice | undefined> {
+    const slice = await this.writer.refresh("primary");
+    if (slice?.ips.includes(this.options.self.ip)) this.options.primaryService?.recordRoutesHere();
+    return slice;
+  }
+
   /** Reads the slices and, on the leader, rewrites those that were changed or deleted. */
   private async repairSlices(): Promise<void> {
     try {
       const before = this.publications;
-      const primary = await this.writer.refresh("primary");
-      if (primary?.ips.includes(this.options.self.ip)) this.options.primaryService?.recordRoutesHere();
+      const primary = await this.readPrimarySlice();
       const { epoch: term } = this.options.topology.member();
       if (this.options.intent()?.bothFamilies) this.second.translateEndpoints([this.options.self]); // Prefetch for an election.
       // A follower only caches the versions that it would need as the next leader.

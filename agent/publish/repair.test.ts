@@ -22,13 +22,15 @@ const members = [
 let stored: Map<string, StoredEndpointSlice>;
 let written: string[];
 let desiredMembers: object[];
+/** What the publisher has told the watcher of the primary Service. */
+let reports: string[];
 let publisher: EndpointPublisher;
 /** Simulates a heartbeat response. */
 let follow: () => void;
 
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
-  [stored, written, desiredMembers] = [new Map(), [], members];
+  [stored, written, reports, desiredMembers] = [new Map(), [], [], members];
   const target: EndpointPublishTarget = {
     syncMs: 0,
     lateMs: 0,
@@ -69,6 +71,10 @@ beforeEach(async () => {
     topology: createFakeRaftTopology(() => state, { now }),
     intent: () =>
       ({ members: desiredMembers, maxLagMs: 1_000, usePrimary: "never" }) as unknown as ClusterIntent,
+    primaryService: {
+      trackWrite: (write) => (reports.push("write"), write),
+      recordRoutesHere: () => void reports.push("seen"),
+    },
     publishViaPeer: () => Promise.reject(new Error("not expected")),
   });
   follow = () => publisher.follow();
@@ -126,4 +132,12 @@ test("does not overwrite the slice of a later leader", async () => {
   await awaitRefresh();
   expect(getIps("replicas")).toEqual(theirs.ips);
   expect(written).toEqual([]);
+});
+
+test("the watcher of the primary Service learns of each write of that slice, and of each read that names this pod", async () => {
+  expect(reports.splice(0)).toEqual(["write"]);
+  await awaitRefresh();
+  expect(reports.splice(0)).toEqual(["seen"]);
+  publisher.publishAhead(99);
+  expect(reports).toEqual(["write"]);
 });
