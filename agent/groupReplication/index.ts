@@ -69,6 +69,7 @@ export function createGroupMysqld(options: ManagedMysqldOptions): GroupMysqldPor
 }
 
 class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
+  readonly lateWriters = this.server.lateWriters;
   private listener: GroupMysqldListener | undefined;
   private epoch: LeadershipEpoch | undefined;
   private joinPassword: { readonly password: string; replacedAt?: number } | undefined;
@@ -353,12 +354,10 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
 
   async serve(writerSettings?: MultiPrimarySettings): Promise<void> {
     await this.endLeadership();
-    // Writers are still routed here for a short time. Staying offline makes them reconnect.
-    if (this.server.lateMs === 0)
-      await this.admit(
-        writerSettings,
-        writerSettings ? [buildSetReadOnlySql(writerSettings.refusesWrites)] : [],
-      );
+    await this.admit(
+      writerSettings,
+      writerSettings ? [buildSetReadOnlySql(writerSettings.refusesWrites)] : [],
+    );
   }
 
   async close({ tookWrites = false } = {}): Promise<void> {

@@ -3,6 +3,7 @@
  * implementation.
  */
 import type { MemberMysqld } from "../replication/control";
+import type { LateWriterGate } from "../replication/lateWriters";
 import type { LeadershipEpoch, MemberId } from "../topology/member";
 import type { GroupObservation, GroupLeaderRow } from "./observation";
 import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";
@@ -24,6 +25,8 @@ export interface MultiPrimarySettings {
 
 /** Each operation must finish before the next one starts. Unless stated otherwise, MySQL errors propagate. */
 export interface GroupMysqldPort extends MemberMysqld {
+  /** Decides when a member that is not the leader may accept clients. */
+  readonly lateWriters: Pick<LateWriterGate, "decide" | "poll">;
   listen(listener: GroupMysqldListener): void;
   /** Returns whether a mysqld is already running. If so, it is adopted unchanged. */
   inspect(): Promise<boolean>;

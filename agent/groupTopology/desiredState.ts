@@ -20,6 +20,7 @@ export function deriveDesiredGroupCluster(
     stopped: intent.stopped === true,
     lacksBackup: intent.restored === true && !isRestored,
     isMulti: intent.writers !== undefined,
+    routesWritersToAll: intent.writers === "all",
     readOnly: intent.readOnly === true,
   };
   // After a recovery or in-place restore, the controller learns the new cluster ID only from its first

@@ -224,25 +224,31 @@ export class GroupActionExecutor {
     const terms = look?.isMulti ? { slot, refusesWrites: desired.readOnly } : undefined;
     // The previous agent opened mysqld.
     if (state.admitted === undefined && look?.offline === false) this.store.set({ admitted: { terms } });
-    if (!isGroupLeader(state) || leadership === "ending") return this.serve(terms);
+    if (!isGroupLeader(state) || leadership === "ending") return this.serve(terms, desired);
     if (leadership === "open") return this.keepLeading(terms, desired);
     if (look?.readOnly === false) this.attempt("open", () => this.becomeLeader(terms));
     else this.attempt("unseal", () => this.store.ports.mysqld.unseal());
   }
 
-  private serve(terms: MultiPrimarySettings | undefined): void {
+  private serve(terms: MultiPrimarySettings | undefined, desired: DesiredGroupCluster): void {
     const { state, ports } = this.store;
     if (state.leadership !== "none") return this.attempt("close", () => this.close());
     if (state.look?.offline === true)
       return this.attempt("serve", async () => {
+        // Writers that are still routed here must be rejected, so that they reconnect to the leader.
+        const welcomesWriters = terms !== undefined && desired.routesWritersToAll;
+        if (!welcomesWriters && (await ports.mysqld.lateWriters.poll()) !== "admit") return;
         await ports.mysqld.serve(terms);
         this.store.set({ admitted: { terms } });
       });
     // Clients must reconnect: a session keeps its initial AUTO_INCREMENT settings, and a writer would stay on
     // a member that rejects its writes. Wait for a mode change to finish, because closing would kill MySQL's
     // thread for that change and so remove the member from the group.
-    if (!isDeepStrictEqual(state.admitted?.terms, terms) && isGroupModeSettled(state))
+    if (!isGroupModeSettled(state)) return;
+    if (!isDeepStrictEqual(state.admitted?.terms, terms))
       this.attempt("close", () => this.close({ tookWrites: terms === undefined }));
+    else if (terms === undefined && ports.mysqld.lateWriters.decide() === "reject")
+      this.attempt("close", () => this.close());
   }
 
   private keepLeading(terms: MultiPrimarySettings | undefined, { isMulti }: DesiredGroupCluster): void {

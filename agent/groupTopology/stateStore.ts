@@ -31,6 +31,8 @@ export interface DesiredGroupCluster extends DesiredGroupState {
   readonly formerClusterIds: readonly string[];
   /** The group should be in multi-primary mode. */
   readonly isMulti: boolean;
+  /** In multi-primary mode, the primary Service is meant to route to every member. */
+  readonly routesWritersToAll: boolean;
   readonly readOnly: boolean;
 }
 

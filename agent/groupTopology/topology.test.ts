@@ -430,3 +430,42 @@ test("in multi-primary mode, a member whose backlog contains the row that names 
   await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
   expect([second.disconnections, third.disconnections]).toEqual([1, 0]);
 });
+
+test("a former primary rejoins the group but rejects clients while writers are routed to it", async () => {
+  const members = await startHealthyGroup();
+  const [first, second] = members;
+  first.admission = "reject";
+  first.die();
+  await waitUntil("shop-0 has rejoined", () => first.topology.report().phase.includes("primary shop-1"));
+  await waitForGroupTime(second, 2_000);
+  expect(first.offline).toBe(true);
+  first.admission = "admit";
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+});
+
+test("an open secondary closes once it knows that writers are routed to it", async () => {
+  const [, second, third] = await startHealthyGroup();
+  second.admission = "reject";
+  third.admission = "unknown";
+  await waitUntil("shop-1 is closed", () => second.offline);
+  await waitForGroupTime(third, 1_000);
+  expect([second.offline, third.offline]).toEqual([true, false]);
+});
+
+test.each([
+  { writers: "all", offline: false },
+  { writers: "one", offline: true },
+] as const)(
+  "with writers: $writers, a restarted member that the primary Service names has offline: $offline",
+  async ({ writers, offline }) => {
+    const members = await startHealthyGroup();
+    const [, second] = members;
+    intent = { ...intent, initialised: true, writers };
+    await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
+    second.admission = "reject";
+    second.die();
+    await waitUntil("shop-1 has rejoined", () => second.topology.report().phase.includes("primary shop-0"));
+    await waitForGroupTime(second, 2_000);
+    await expect.poll(() => second.offline).toBe(offline);
+  },
+);

@@ -6,6 +6,7 @@ import type {
   MultiPrimarySettings,
 } from "../../agent/groupReplication/port";
 import type { ClockPort } from "../../agent/ports";
+import type { ReaderAdmission } from "../../agent/replication/lateWriters";
 import type { KubernetesEventText } from "../../agent/topology/dependencies";
 import type { ReplicationTopology } from "../../agent/topology/topology";
 
@@ -49,6 +50,8 @@ export class FakeGroupMember {
   isLocked = false;
   /** How often the agent has disconnected the clients for a promotion. */
   disconnections = 0;
+  /** It is "reject" while the primary Service may route to this member. */
+  admission: ReaderAdmission = "admit";
   topology!: ReplicationTopology;
   private listener: GroupMysqldListener | undefined;
 
@@ -137,6 +140,7 @@ export class FakeGroupMember {
   }
 
   readonly port: Partial<GroupMysqldPort> = {
+    lateWriters: { decide: () => this.admission, poll: () => Promise.resolve(this.admission) },
     unseal: () => Promise.resolve(),
     listen: (listener) => void (this.listener = listener),
     inspect: () => Promise.resolve(this.isUp),

@@ -1,10 +1,18 @@
-/** Tests changes of a group's primary while an idle transaction blocks the applier of each secondary. */
+/** Tests changes of a group's primary while a session's lock blocks the applier of each secondary. */
+import { join } from "node:path";
+import { createConnection } from "mysql2/promise";
 import { expect, onTestFinished } from "vitest";
-import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
-import { waitUntil } from "../../../kit/waits";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  type LoopbackCluster,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import { sleep, waitUntil } from "../../../kit/waits";
 import { startGroupCluster, testInNamespace } from "../../groupCluster";
 
 const POLL = { timeout: 30_000, interval: 250 };
+/** This is longer than a former primary stays closed after the primary Service has stopped naming it. */
+const SLOW_PROMOTION_MS = 6_000;
 
 async function runAsApplication(instance: LoopbackInstance, sql: string): Promise<void> {
   const connection = await instance.connect();
@@ -112,4 +120,35 @@ testInNamespace("idle readers do not delay a change of leader in a multi-primary
   await runAsApplication(next, "INSERT INTO k (a) VALUES (1)");
   expect((await next.status()).lastFailover).toMatchObject({ reason: "transfer" });
   await terminated;
+});
+
+testInNamespace("a group's former primary rejects clients throughout a slow failover", async () => {
+  const cluster = await startClusterWithTable();
+  const primary = await waitForCurrentMembers(cluster);
+  const { term } = await primary.status();
+  // A promotion spares the agent's account, so its locks stand in for a backlog that takes long to apply.
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+  const locks = await Promise.all(
+    cluster.instances
+      .filter((one) => one !== primary)
+      .map(({ directory }) =>
+        createConnection({ socketPath: join(directory, "run/mysqld.sock"), user, password }),
+      ),
+  );
+  const unlock = (): void => locks.forEach((connection) => connection.destroy());
+  onTestFinished(unlock);
+  for (const connection of locks) await connection.query("LOCK TABLES app.k READ");
+  await runAsApplication(primary, "ALTER TABLE k ADD a INT");
+  process.kill(await primary.mysqldPid(), "SIGKILL");
+
+  const readPhase = async (): Promise<string> => (await primary.status()).phase;
+  await expect.poll(readPhase, { ...POLL, timeout: 90_000 }).toMatch(/in the group with primary/);
+  for (const endsAt = performance.now() + SLOW_PROMOTION_MS; performance.now() < endsAt; await sleep(250))
+    await expect(runAsApplication(primary, "DO 1")).rejects.toMatchObject({ code: "ER_SERVER_OFFLINE_MODE" });
+  expect((await cluster.endpoint())?.instance).toBe(primary.name);
+
+  unlock();
+  const next = await cluster.waitForPrimary({ above: term });
+  expect((await cluster.endpoint())?.instance).toBe(next.name);
+  await runAsApplication(primary, "SELECT a FROM k");
 });
