@@ -95,7 +95,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
         this.resetObservedState();
         this.listener?.exited();
       },
-      onShutdown: (limitMs) => this.listener?.shutdown(limitMs),
+      onShutdown: () => this.listener?.shutdown(),
     });
   }
 

@@ -11,8 +11,8 @@ import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";
 export interface GroupMysqldListener {
   /** mysqld has exited, for any reason. */
   exited(): void;
-  /** The pod is terminating, and mysqld will be killed after `limitMs`. */
-  shutdown(limitMs: number): void;
+  /** The pod is terminating. */
+  shutdown(): void;
 }
 
 /** The settings under which a member of a multi-primary group accepts clients. */

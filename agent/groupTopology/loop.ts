@@ -51,7 +51,7 @@ export class GroupMemberLoop {
   }
 
   /** `onShutdown` is called when the pod is terminating. */
-  async start(onShutdown: (limitMs: number) => void): Promise<void> {
+  async start(onShutdown: () => void): Promise<void> {
     const { mysqld } = this.ports;
     mysqld.listen({ exited: () => this.onExit(), shutdown: onShutdown });
     if (await mysqld.inspect()) await this.adoptRunningMysqld();
@@ -118,12 +118,12 @@ export class GroupMemberLoop {
     else await this.executor.leave();
   }
 
-  /** Keeps a terminating leader open until another member has caught up, or until `hasTime` is false. */
-  async waitForSuccessor(hasTime: () => Promise<boolean>): Promise<void> {
+  /** Keeps a terminating leader open until another member has caught up, or until `mayWait` is false. */
+  async waitForSuccessor(mayWait: () => Promise<boolean>): Promise<void> {
     const { clock, log, getDesiredState } = this.ports;
     const shouldWait = (): boolean =>
       getDesiredState()?.stopped !== true && shouldWaitForSuccessor(this.state, clock.now());
-    while (shouldWait() && (await hasTime())) {
+    while (shouldWait() && (await mayWait())) {
       if (this.state.awaitsSuccessor !== true) log.info({}, "serving until another member has caught up");
       this.store.set({ awaitsSuccessor: true });
       await new Promise<void>((done) => clock.after(SUCCESSOR_POLL_INTERVAL_MS, done));

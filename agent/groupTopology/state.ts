@@ -106,7 +106,7 @@ function getMembershipState({ mysqld, look, doing }: GroupMemberState): GroupMem
 /** Returns the report fields that describe the current group, or none if the member is in no group. */
 function buildGroupFields(
   state: GroupMemberState,
-): Pick<GroupMemberReport, "lists" | "primary" | "isMulti" | "writes"> {
+): Pick<GroupMemberReport, "lists" | "primary" | "isMulti" | "writes" | "waitsForLock"> {
   const { look } = state;
   if (look === undefined || getMembershipState(state) !== "in") return {};
   return {
@@ -114,6 +114,7 @@ function buildGroupFields(
     primary: findGroupLeader(state),
     ...(look.isMulti && { isMulti: true }),
     ...(acceptsClientWrites(state) && { writes: true }),
+    ...(look.waitsForLock && { waitsForLock: true }),
   };
 }
 
@@ -152,7 +153,6 @@ export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport
       (leadership === "ending" && (doing === "hand over" || doing === "leave" || isEnding)) || undefined,
     serving: standing === "in" && look?.offline === false && !isEnding,
     lagMs: state.lagMs,
-    waitsForLock: look?.waitsForLock === true || undefined,
     address: state.address,
   };
 }

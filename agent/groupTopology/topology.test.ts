@@ -64,6 +64,8 @@ async function startAgent(played: FakeGroupMember): Promise<void> {
     intent: () => intent,
     clock: createFakeMemberClock(played),
     log: silentLog,
+    deletionGraceMs: () => Promise.resolve(played.graceMs),
+    shutdownLeftMs: () => Infinity,
     peers: {
       sendByName: (to, message) => {
         const other = all.get(to);
@@ -383,7 +385,8 @@ test("a switchover to a lagging member is refused with the reason", async () => 
 
 test("a switchover is recorded as one even if the new primary needs a long time for its backlog", async () => {
   const [first, second, third] = await startHealthyGroup();
-  await setLag(first, [second, third], { lagMs: 30_000 });
+  await setLag(first, [second], { lagMs: 30_000 });
+  await setLag(first, [third], { lagMs: 40_000 });
   first.topology.close();
   await waitUntil("shop-1 is applying its backlog", () => second.disconnections > 0);
   expect(second.topology.report().phase).toBe(
@@ -408,14 +411,19 @@ test("a terminating primary keeps serving until a secondary has caught up, and s
 });
 
 test.each([
-  { name: "it needs the rest of its grace period to shut down", limitMs: 63_000, isLocked: false },
-  { name: "a client's lock prevents them from catching up", limitMs: 3_600_000, isLocked: true },
-])("a terminating primary stops waiting for its secondaries if $name", async ({ limitMs, isLocked }) => {
-  const [first, ...others] = await startHealthyGroup();
-  await setLag(first, others, { lagMs: 30_000, isLocked });
-  first.terminate(limitMs);
-  await waitUntil("the agent has exited", () => first.isGone);
-});
+  { name: "it needs the rest of its grace period to shut down", graceMs: 63_000 },
+  { name: "failover.drainDelay is zero", drainDelayMs: 0 },
+  { name: "a client's lock prevents them from catching up", isLocked: true },
+])(
+  "a terminating primary stops waiting for its secondaries if $name",
+  async ({ graceMs = 3_600_000, isLocked = false, drainDelayMs }) => {
+    const [first, ...others] = await startHealthyGroup();
+    await setLag(first, others, { lagMs: 30_000, isLocked });
+    intent = { ...intent, drainDelayMs };
+    first.terminate(graceMs);
+    await waitUntil("the agent has exited", () => first.isGone);
+  },
+);
 
 test("in multi-primary mode, a member whose backlog contains the row that names it disconnects its clients", async () => {
   const members = await startHealthyGroup();

@@ -7,6 +7,7 @@ import { getInstanceName } from "../../api/kinds/names";
 import { GROUP_MEMBER_REPORT_SCHEMA } from "../../api/wire/group";
 import type { ClusterIntent } from "../../api/wire/intent";
 import { parseWireMessage } from "../../api/wire/schema";
+import { RemainingGracePeriod, type TerminationLimits } from "../drain/gracePeriod";
 import { computeAutoIncrementOffset } from "../group/multiPrimary";
 import type { GroupMysqldPort } from "../groupReplication/port";
 import type { AgentLogger } from "../log";
@@ -43,15 +44,13 @@ import { isGroupLeader, type GroupMemberState } from "./state";
 import { selectGroupSwitchoverTarget } from "./switchoverTarget";
 import { deriveDesiredGroupCluster } from "./desiredState";
 
-export interface GroupTopologyOptions {
+export interface GroupTopologyOptions extends Omit<TerminationLimits, "now"> {
   readonly instance: string;
   readonly store: Pick<AgentStateStore, "durable" | "restored" | "save">;
   readonly mysqld: GroupMysqldPort;
   readonly peers: Pick<PeerNetwork, "sendByName" | "recordSender">;
   readonly publications: TopologyPublisher;
   readonly clientDrain?: TopologyClientDrain;
-  /** Returns the grace period of a terminating pod, as in EndpointPublishTarget. By default it is unlimited. */
-  readonly deletionGraceMs?: () => Promise<number | undefined>;
   readonly traffic: TopologyMetricsRecorder;
   readonly intent: () => ClusterIntent | undefined;
   /** Returns the `host:port` of an instance's mysqld. */
@@ -102,17 +101,15 @@ class GroupTopology implements ReplicationTopology {
   }
 
   start(): Promise<void> {
-    return this.loop.start((limitMs) => this.shutDown(() => this.drainTerminatingMember(limitMs)));
+    return this.loop.start(() => this.shutDown(() => this.drainTerminatingMember()));
   }
 
-  private async drainTerminatingMember(limitMs: number): Promise<void> {
-    const { clientDrain, intent, clock, deletionGraceMs } = this.options;
-    const startedAt = clock.now();
-    // A second deletion can shorten the grace period. An unknown one counts as too short.
-    await this.loop.waitForSuccessor(async () => {
-      const graceMs = deletionGraceMs ? ((await deletionGraceMs()) ?? 0) : Infinity;
-      return clock.now() - startedAt + SHUTDOWN_RESERVE_MS < Math.min(limitMs, graceMs);
-    });
+  private async drainTerminatingMember(): Promise<void> {
+    const { clientDrain, intent, clock, deletionGraceMs, shutdownLeftMs } = this.options;
+    const grace = new RemainingGracePeriod({ deletionGraceMs, shutdownLeftMs, now: () => clock.now() });
+    await this.loop.waitForSuccessor(
+      async () => intent()?.drainDelayMs !== 0 && (await grace.deletionGraceMs()) > SHUTDOWN_RESERVE_MS,
+    );
     if (!this.member().mayWrite) await clientDrain?.replica.beforeStop();
     else if (intent()?.drainDelayMs !== 0) await clientDrain?.switchover.beforeStop();
   }

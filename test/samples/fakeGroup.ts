@@ -52,6 +52,8 @@ export class FakeGroupMember {
   disconnections = 0;
   /** It is "reject" while the primary Service may route to this member. */
   admission: ReaderAdmission = "admit";
+  /** The grace period of the pod, if it has been deleted. */
+  graceMs = 0;
   topology!: ReplicationTopology;
   private listener: GroupMysqldListener | undefined;
 
@@ -93,8 +95,9 @@ export class FakeGroupMember {
   }
 
   /** Simulates the deletion of the pod. */
-  terminate(limitMs: number): void {
-    this.listener?.shutdown(limitMs);
+  terminate(graceMs: number): void {
+    this.graceMs = graceMs;
+    this.listener?.shutdown();
   }
 
   /** Simulates mysqld freezing and being expelled. It then keeps reporting its stale state. */
