@@ -47,11 +47,27 @@ export const formatClusterShape = ({ members, witness }: FaultClusterShape): str
 /** Clusters are replaced because GTID sets grow with every new server UUID, and logs grow over time. */
 const MAX_INCIDENTS_PER_CLUSTER = 60;
 
+/**
+ * N and SEED of the runs in docs/figures/faults.csv that had no incidents from stalls.ts. Their commands
+ * still give the same faults.
+ */
+const RUNS_PUBLISHED_WITHOUT_STALLS: ReadonlySet<string> = new Set([
+  ...[1, 2, 3, 4, 5, 6, 7, 8].map((seed) => `N=400 SEED=${seed}`),
+  ...[26, 27, 28, 29, 31, 32, 33, 34].map((seed) => `N=100 SEED=${seed}`),
+  "N=110 SEED=9",
+  "N=28 SEED=10",
+  "N=800 SEED=20261220",
+]);
+
+/** Sixty incidents then include every kind of stall, with and without a second fault. */
+const DEFAULT_STALLS_EVERY = 3;
+
 type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
- * Reads N, SEED, MEMBERS (a list, used round-robin), FAULT, LOAD, LARGE_MB, IDLE, NAME and FROM (the incident
- * at which to resume). main.ts reads the other variables. Throws if a value is invalid.
+ * Reads N, SEED, MEMBERS (a list, used round-robin), FAULT, LOAD, STALLS_EVERY, LARGE_MB, IDLE, NAME and
+ * FROM (the incident at which to resume). main.ts reads the other variables. Throws if a value is
+ * invalid.
  */
 export function readFaultCampaign(env: Variables): FaultCampaign {
   const seed = readInteger(env, "SEED", Date.now() % 1_000_000);
@@ -61,7 +77,11 @@ export function readFaultCampaign(env: Variables): FaultCampaign {
     .map((name) => lookUpChoice("MEMBERS", name, FAULT_CLUSTER_SHAPES));
   const only = env["FAULT"] ? parseChoice("FAULT", env["FAULT"], CLUSTER_FAULTS) : undefined;
   const loads = env["LOAD"] ? [parseChoice("LOAD", env["LOAD"], BACKGROUND_LOADS)] : undefined;
-  const drawn = divideAmongClusters({ seed, count, shapes, only, loads });
+  const isGroup = usesGroupReplication(env["TOPOLOGY"]);
+  // Group Replication has no lease, and rejects the table without a key that makes replicas lag.
+  const omitsStalls = isGroup || RUNS_PUBLISHED_WITHOUT_STALLS.has(`N=${count} SEED=${seed}`);
+  const stallsEvery = readInteger(env, "STALLS_EVERY", omitsStalls ? 0 : DEFAULT_STALLS_EVERY);
+  const drawn = divideAmongClusters({ seed, count, shapes, only, loads, stallsEvery });
   const adaptToGroup = (run: ClusterFaultRun): ClusterFaultRun => ({
     ...run,
     incidents: run.incidents.map(adaptPlanToGroupReplication),
@@ -70,10 +90,7 @@ export function readFaultCampaign(env: Variables): FaultCampaign {
     name: env["NAME"] || "faults",
     seed,
     words: formatVariables({ ...env, N: String(count), SEED: String(seed), MEMBERS: env["MEMBERS"] || "3" }),
-    runs: skipIncidentsBefore(
-      readInteger(env, "FROM", 1),
-      usesGroupReplication(env["TOPOLOGY"]) ? drawn.map(adaptToGroup) : drawn,
-    ),
+    runs: skipIncidentsBefore(readInteger(env, "FROM", 1), isGroup ? drawn.map(adaptToGroup) : drawn),
     largeMegabytes: readInteger(env, "LARGE_MB", 16),
     idleConnections: readInteger(env, "IDLE", 200),
   };
@@ -135,6 +152,7 @@ const REPRODUCTION_VARIABLES = [
   "MEMBERS",
   "FAULT",
   "LOAD",
+  "STALLS_EVERY",
   "LARGE_MB",
   "IDLE",
   "DISK",
@@ -152,12 +170,13 @@ interface Division {
   readonly shapes: readonly FaultClusterShape[];
   readonly only?: ClusterFaultName;
   readonly loads?: readonly BackgroundLoadName[];
+  readonly stallsEvery: number;
 }
 
 /**
  * Spreads the incidents over as many clusters as needed, cycling through the shapes. Each has its own plan.
  */
-function divideAmongClusters({ seed, count, shapes, only, loads }: Division): ClusterFaultRun[] {
+function divideAmongClusters({ seed, count, shapes, only, loads, stallsEvery }: Division): ClusterFaultRun[] {
   const clusters = Math.max(Math.ceil(count / MAX_INCIDENTS_PER_CLUSTER), Math.min(shapes.length, count));
   const seeds = createSeededRandom(seed);
   const runs: ClusterFaultRun[] = [];
@@ -175,6 +194,7 @@ function divideAmongClusters({ seed, count, shapes, only, loads }: Division): Cl
         members: countShapeMembers(shape),
         only,
         loads,
+        stallsEvery,
       }),
     });
     left -= share;

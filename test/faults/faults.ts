@@ -9,7 +9,14 @@ import type { FaultTestMember } from "./member";
 import type { MysqlPodProcess } from "../../sandbox/faults";
 import type { FaultName as AnyFaultName } from "../kit/faults/names";
 import { cutPower, cutPowerTwice } from "./powerCuts";
-import { partitionFromPeers, healPartition, setLinkUp, setLinkDown } from "./network";
+import {
+  blockPortForPeers,
+  isolateAll,
+  partitionFromPeers,
+  healPartition,
+  setLinkUp,
+  setLinkDown,
+} from "./network";
 
 /** The target and duration of a fault. */
 export interface FaultContext {
@@ -35,16 +42,10 @@ const signalProcess =
     return NO_UNDO_NEEDED;
   };
 
-/** Suspends a process. The undo function resumes it unless it has been replaced. */
-const suspendProcess =
+const freezeProcess =
   (kind: MysqlPodProcess): InjectClusterFault =>
-  ({ victim }) => {
-    const pid = victim.pid(kind);
-    victim.signal(kind, "SIGSTOP");
-    return () => {
-      if (pid !== undefined && victim.pid(kind) === pid) victim.signal(kind, "SIGCONT");
-    };
-  };
+  ({ victim }) =>
+    victim.freeze(kind);
 
 const killPods = (members: readonly FaultTestMember[]): UndoFault => {
   const gone = members.map((member) => member.kill());
@@ -136,10 +137,10 @@ function jumpClock({ victim, random }: FaultContext): UndoFault {
 }
 
 function freezeAndUnplug({ victim }: FaultContext): Promise<UndoFault> {
-  victim.freeze();
+  const thaw = victim.freeze();
   return setLinkDown(victim.cable).then(() => async () => {
     await setLinkUp(victim.cable);
-    victim.thaw();
+    thaw();
   });
 }
 
@@ -200,17 +201,14 @@ async function isolateWithExternalAcknowledger({
 export const CLUSTER_FAULTS = {
   "mysqld-sigkill": signalProcess("mysqld", "SIGKILL"),
   "mysqld-sigterm": signalProcess("mysqld", "SIGTERM"),
-  "mysqld-sigstop": suspendProcess("mysqld"),
+  "mysqld-sigstop": freezeProcess("mysqld"),
   "agent-sigkill": signalProcess("agent", "SIGKILL"),
   "agent-sigterm": signalProcess("agent", "SIGTERM"),
-  "agent-sigstop": suspendProcess("agent"),
-  "supervisor-sigstop": suspendProcess("supervisor"),
+  "agent-sigstop": freezeProcess("agent"),
+  "supervisor-sigstop": freezeProcess("supervisor"),
   "pod-killed": ({ victim }) => killPods([victim]),
   "pod-deleted": deletePod,
-  "pod-frozen": ({ victim }) => {
-    victim.freeze();
-    return () => victim.thaw();
-  },
+  "pod-frozen": ({ victim }) => victim.freeze(),
   "node-lost": freezeAndUnplug,
   "cable-pulled": async ({ victim }) => {
     await setLinkDown(victim.cable);
@@ -250,7 +248,17 @@ export const CLUSTER_FAULTS = {
   "power-lost-everywhere": ({ cluster, random }) => cutPower(cluster.members, random),
   "power-lost-twice": ({ cluster, random }) => cutPowerTwice(cluster.members, random),
   "external-acknowledger": isolateWithExternalAcknowledger,
-} as const satisfies Partial<Record<AnyFaultName, InjectClusterFault>>;
+  "all-isolated": async ({ cluster }) => {
+    await isolateAll(cables(cluster.members));
+    return async () => void (await Promise.all(cables(cluster.members).map(healPartition)));
+  },
+  "mysql-port-blocked": async ({ victim, others }) => {
+    await blockPortForPeers(victim.cable, cables(others), MYSQL_PORT);
+    return () => healPartition(victim.cable);
+  },
+} as const satisfies Partial<
+  Record<AnyFaultName | "all-isolated" | "mysql-port-blocked", InjectClusterFault>
+>;
 
 export type ClusterFaultName = keyof typeof CLUSTER_FAULTS;
 
@@ -266,11 +274,14 @@ export const POWER_FAULTS: ReadonlySet<ClusterFaultName> = new Set([
 export const EXPLICIT_ONLY_FAULTS: ReadonlySet<ClusterFaultName> = new Set([
   ...POWER_FAULTS,
   "external-acknowledger",
+  "all-isolated",
+  "mysql-port-blocked",
 ]);
 
 /** Faults that cannot be injected into a witness. */
 export const FAULTS_REQUIRING_MYSQLD: ReadonlySet<ClusterFaultName> = new Set([
   "external-acknowledger",
+  "mysql-port-blocked",
   "mysqld-sigkill",
   "mysqld-sigterm",
   "mysqld-sigstop",
@@ -281,6 +292,8 @@ export const FAULTS_REQUIRING_MYSQLD: ReadonlySet<ClusterFaultName> = new Set([
 /** Faults that cannot be injected into a single-member cluster. */
 export const FAULTS_REQUIRING_PEERS: ReadonlySet<ClusterFaultName> = new Set([
   "external-acknowledger",
+  "all-isolated",
+  "mysql-port-blocked",
   "isolated",
   "deaf",
   "mute",

@@ -2,7 +2,7 @@
  * Additional workloads that run during a fault. Each starts before the fault and is verified after recovery.
  */
 import type { Connection } from "mysql2/promise";
-import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
+import { containsGtidSet, countGtids, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { waitUntil } from "./command";
 import { sleep } from "../kit/waits";
 
@@ -10,6 +10,8 @@ import { sleep } from "../kit/waits";
 const CONNECT_MS = 5_000;
 /** The number of transactions that each replica must have received but not applied. */
 const BACKLOG = 1_000;
+/** A replica needs about 3 s to update this many rows without a key. The time grows with their square. */
+const KEYLESS_ROWS = 10_000;
 
 /** A mysqld, wherever it runs. */
 export interface LoadTargetServer {
@@ -88,9 +90,57 @@ async function backlog({ leader, replicas, table }: BackgroundLoadOptions): Prom
   return { ...NO_LOAD, release };
 }
 
-async function countExecutedTransactions(server: LoadTargetServer): Promise<number> {
+/**
+ * Gives the first `count` replicas a few seconds of real work, which a promotion cannot cut short as it does
+ * a lock. A lock holds them back only until the other replicas have finished that work.
+ */
+async function updateKeylessTable(
+  { leader, replicas }: BackgroundLoadOptions,
+  count: number,
+): Promise<BackgroundLoad> {
+  const digits = "WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 99)";
+  const rows = `SELECT a.i * 100 + b.i, 0, REPEAT('v', 200) FROM n a, n b LIMIT ${KEYLESS_ROWS}`;
+  await leader.sql("DROP TABLE IF EXISTS app.keyless");
+  await leader.sql("CREATE TABLE app.keyless (id INT, n INT, v VARCHAR(200))");
+  await leader.sql(`INSERT INTO app.keyless ${digits} ${rows}`);
+  await waitForReplicas(leader, replicas);
+  const readers = await Promise.all(replicas.slice(0, count).map((replica) => replica.connect(CONNECT_MS)));
+  try {
+    for (const reader of readers) await reader.query("LOCK TABLES app.keyless READ");
+    await leader.sql("UPDATE app.keyless SET n = n + 1");
+    await waitForReplicas(leader, replicas.slice(count));
+  } finally {
+    for (const reader of readers) reader.destroy();
+  }
+  return {
+    ...NO_LOAD,
+    async inspect(primary) {
+      const [row] = await primary.sql("SELECT COUNT(*) updated FROM app.keyless WHERE n = 1");
+      return Number(row?.["updated"]) === KEYLESS_ROWS
+        ? []
+        : [`an update without a key ${LOST_TRANSACTION_SUFFIX}`];
+    },
+  };
+}
+
+async function waitForReplicas(
+  leader: LoadTargetServer,
+  replicas: readonly LoadTargetServer[],
+): Promise<void> {
+  const wanted = await readExecutedGtids(leader);
+  for (const replica of replicas) {
+    const hasApplied = async (): Promise<boolean> =>
+      containsGtidSet(await readExecutedGtids(replica), wanted);
+    await waitUntil("a replica to catch up", hasApplied, { limitMs: 120_000, everyMs: 100 });
+  }
+}
+
+const countExecutedTransactions = async (server: LoadTargetServer): Promise<number> =>
+  countGtids(await readExecutedGtids(server));
+
+async function readExecutedGtids(server: LoadTargetServer): Promise<GtidSet> {
   const [row] = await server.sql("SELECT @@global.gtid_executed executed");
-  return countGtids(parseGtidSet(String(row?.["executed"]).replace(/\s/g, "")));
+  return parseGtidSet(String(row?.["executed"]).replace(/\s/g, ""));
 }
 
 /** Leaves a transaction open and commits it after the fault. If the commit succeeds, the row must exist. */
@@ -227,6 +277,14 @@ export const BACKGROUND_LOADS = {
   ddl,
   xa,
   "idle-connections": idleConnections,
+  "one-replica-lags": (options) => updateKeylessTable(options, 1),
+  "all-replicas-lag": (options) => updateKeylessTable(options, options.replicas.length),
 } as const satisfies Record<string, (setting: BackgroundLoadOptions) => Promise<BackgroundLoad>>;
 
 export type BackgroundLoadName = keyof typeof BACKGROUND_LOADS;
+
+/** These are never drawn at random, so that seeds published before they existed still give the same loads. */
+export const EXPLICIT_ONLY_LOADS: ReadonlySet<BackgroundLoadName> = new Set([
+  "one-replica-lags",
+  "all-replicas-lag",
+]);

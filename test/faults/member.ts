@@ -19,6 +19,7 @@ import { createConnection, type Connection } from "mysql2/promise";
 import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { MysqlPodProcess } from "../../sandbox/faults";
+import { freezeInCgroup } from "../kit/process/cgroupFreezer";
 import { TEST_MYSQL_ACCOUNTS } from "../kit/process/cluster";
 import { Ext4Volume } from "../kit/process/ext4Volume";
 import { runHostCommand, waitUntil } from "./command";
@@ -68,7 +69,8 @@ export class FaultTestMember {
   private readonly imageDirectory: string;
   private volume: Ext4Volume | undefined;
   private wrapper: ChildProcess | undefined;
-  private frozen: number[] = [];
+  /** Ends each freeze that is in effect. */
+  private readonly thaws: (() => void)[] = [];
   private isExitExpected = false;
 
   private constructor(private readonly options: FaultTestMemberOptions) {
@@ -125,7 +127,7 @@ export class FaultTestMember {
     child.once("exit", (code, signal) => {
       if (this.wrapper !== child) return;
       this.wrapper = undefined;
-      this.frozen = [];
+      this.thaw();
       if (!this.isExitExpected) options.onUnexpectedEnd(signal ?? `code ${code}`);
     });
   }
@@ -173,15 +175,15 @@ export class FaultTestMember {
     return pid !== undefined && trySendSignal(pid, signal);
   }
 
-  /** Suspends every process of the pod. */
-  freeze(): void {
-    this.frozen = this.pids();
-    for (const pid of this.frozen) trySendSignal(pid, "SIGSTOP");
+  /** Freezes one process, or by default the entire pod. Returns a function that ends this freeze. */
+  freeze(kind?: MysqlPodProcess): () => void {
+    const thaw = freezeInCgroup(kind === undefined ? this.pids() : [this.pid(kind) ?? []].flat());
+    this.thaws.push(thaw);
+    return thaw;
   }
 
-  thaw(): void {
-    for (const pid of this.frozen) trySendSignal(pid, "SIGCONT");
-    this.frozen = [];
+  private thaw(): void {
+    for (const thaw of this.thaws.splice(0)) thaw();
   }
 
   /** Kills PID 1, and with it the pod's other processes. Resolves when the pod has exited. */

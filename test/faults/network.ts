@@ -84,6 +84,22 @@ export async function partitionFromPeers(
   await replaceFirewallRules(netns, rules);
 }
 
+/** Drops everything that members receive from each other. As on a real network, no sender gets an error. */
+export async function isolateAll(links: readonly VethLink[]): Promise<void> {
+  const listPeers = (link: VethLink): VethLink[] => links.filter((peer) => peer !== link);
+  await Promise.all(links.map((link) => partitionFromPeers(link, listPeers(link), "in")));
+}
+
+/** Drops what the peers send to one TCP port of the member, including on open connections. */
+export async function blockPortForPeers(
+  { netns }: VethLink,
+  peers: readonly VethLink[],
+  port: number,
+): Promise<void> {
+  const rules = peers.map(({ ip }) => `-A INPUT -s ${ip} -p tcp --dport ${port} -j DROP`);
+  await replaceFirewallRules(netns, rules);
+}
+
 /** Removes all of the member's drop rules. */
 export const healPartition = ({ netns }: VethLink): Promise<void> => replaceFirewallRules(netns, []);
 

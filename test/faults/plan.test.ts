@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
   CLUSTER_FAULTS,
@@ -6,6 +8,9 @@ import {
   EXPLICIT_ONLY_FAULTS,
   TOLERATED_FOLLOWER_FAULTS,
 } from "./faults";
+import { PUBLISHED_RESULTS_DIRECTORY } from "../kit/command/result";
+import { parseFaultLedger } from "./ledger";
+import { describeIncidentFaults } from "./report";
 import { BACKGROUND_LOADS } from "./loads";
 import { faultAppliesToMember, planFaultIncidents } from "./plan";
 import { buildCiFaultCampaign, readFaultCampaign } from "./campaign";
@@ -18,16 +23,65 @@ test("fault plans are determined by the seed, and a shorter plan is a prefix of 
 });
 
 test("1,000 incidents cover every fault, load, trigger and role", () => {
-  const all = planFaultIncidents({ seed: 1, count: 1_000, members: 5 });
+  const all = planFaultIncidents({ seed: 1, count: 1_000, members: 5, stallsEvery: 3 });
   const faults = all.flatMap(({ first, second }) => (second ? [first, second] : [first]));
   const drawn = (Object.keys(CLUSTER_FAULTS) as (keyof typeof CLUSTER_FAULTS)[]).filter(
     (name) => !EXPLICIT_ONLY_FAULTS.has(name),
   );
-  expect(new Set(faults.map(({ fault }) => fault))).toEqual(new Set([...drawn, "external-acknowledger"]));
+  expect(new Set(faults.map(({ fault }) => fault))).toEqual(
+    new Set([...drawn, "external-acknowledger", "all-isolated", "mysql-port-blocked"]),
+  );
   expect(new Set(all.map(({ load }) => load))).toEqual(new Set(Object.keys(BACKGROUND_LOADS)));
   expect(new Set(faults.map(({ on }) => on))).toEqual(new Set(["leader", "follower"]));
   const moments = all.flatMap(({ second }) => second?.moment ?? []);
   expect(new Set(moments)).toEqual(new Set(["at once", "election", "drain", "rewind", "clone"]));
+});
+
+const listIncidents = (env: Record<string, string>) =>
+  readFaultCampaign(env).runs.flatMap(({ incidents }) => incidents);
+
+test.each(["1", "7", "123456"])(
+  "sixty incidents of seed %s include every kind of stall, with and without a second fault",
+  (SEED) => {
+    const stalls = listIncidents({ N: "60", SEED }).filter(({ number }) => number % 3 === 0 && number < 60);
+    const kinds = [
+      "pod-frozen none",
+      "all-isolated none",
+      "deaf none",
+      "mute none",
+      "mysql-port-blocked none",
+      "mysqld-sigkill one-replica-lags",
+      "mysqld-sigkill all-replicas-lag",
+      "node-lost one-replica-lags",
+      "node-lost all-replicas-lag",
+    ];
+    for (const hasSecond of [false, true]) {
+      const selected = stalls.filter(({ second }) => (second !== undefined) === hasSecond);
+      expect(new Set(selected.map(({ first, load }) => `${first.fault} ${load}`))).toEqual(new Set(kinds));
+    }
+    expect(stalls.filter(({ first }) => first.on !== "leader")).toEqual([]);
+  },
+);
+
+test("stalls leave the other incidents of a seed unchanged", () => {
+  const listOthers = (STALLS_EVERY: string) =>
+    listIncidents({ N: "60", SEED: "7", STALLS_EVERY }).filter(({ number }) => number % 3 !== 0);
+  expect(listOthers("3")).toEqual(listOthers("0"));
+});
+
+test("the commands in the published ledger still give the faults that it records", () => {
+  const ledger = parseFaultLedger(readFileSync(join(PUBLISHED_RESULTS_DIRECTORY, "faults.csv"), "utf8"));
+  // The first two runs used other rules for second faults, and no run had an external acknowledger.
+  const runs = new Set(ledger.map(({ run }) => run).filter((run) => !/^N=400 SEED=[12] /.test(run)));
+  for (const run of runs) {
+    const plans = listIncidents(Object.fromEntries(run.split(" ").map((word) => word.split("="))));
+    const names = plans.map((plan) => describeIncidentFaults({ plan }));
+    const changed = ledger.filter(
+      (entry) =>
+        entry.run === run && ![entry.name, "external-acknowledger@leader"].includes(names[entry.n - 1] ?? ""),
+    );
+    expect(changed).toEqual([]);
+  }
 });
 
 test("the first fault of an incident causes the trigger of the second", () => {

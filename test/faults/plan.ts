@@ -7,7 +7,8 @@ import {
   EXPLICIT_ONLY_FAULTS,
   type ClusterFaultName,
 } from "./faults";
-import { BACKGROUND_LOADS, type BackgroundLoadName } from "./loads";
+import { BACKGROUND_LOADS, EXPLICIT_ONLY_LOADS, type BackgroundLoadName } from "./loads";
+import { planStallIncident } from "./stalls";
 
 /** The target's role at the time of the fault. */
 export type FaultTargetRole = "leader" | "follower";
@@ -52,6 +53,8 @@ export interface FaultPlanOptions {
    * Gives every incident one of these loads. By default, about a third of the incidents have a random load.
    */
   readonly loads?: readonly BackgroundLoadName[];
+  /** Replaces every nth incident with one from stalls.ts, and leaves the others as they are. Defaults to none. */
+  readonly stallsEvery?: number;
 }
 
 /** Relative frequencies. Faults that are not listed have a weight of 1. */
@@ -85,13 +88,16 @@ export function planFaultIncidents({
   members,
   only,
   loads,
+  stallsEvery = 0,
 }: FaultPlanOptions): FaultIncidentPlan[] {
   const random = seeded(seed);
   const allowed = (Object.keys(CLUSTER_FAULTS) as ClusterFaultName[]).filter(
     (name) => !EXPLICIT_ONLY_FAULTS.has(name) && (members > 1 || !FAULTS_REQUIRING_PEERS.has(name)),
   );
   const faults = only === undefined ? allowed : [only];
-  const busy = (Object.keys(BACKGROUND_LOADS) as BackgroundLoadName[]).filter((name) => name !== "none");
+  const busy = (Object.keys(BACKGROUND_LOADS) as BackgroundLoadName[]).filter(
+    (name) => name !== "none" && !EXPLICIT_ONLY_LOADS.has(name),
+  );
   return Array.from({ length: count }, (_, at) => {
     const load = loads
       ? pickRandomElement(loads, random)
@@ -102,12 +108,10 @@ export function planFaultIncidents({
     const second = random() < 0.3 && only === undefined ? drawSecondFault(faults, random) : undefined;
     const first = second === undefined ? any : chooseTriggeringFault(second.moment, any, faults);
     const drawn = { number: at + 1, seed: drawSeed(random), load, first, second };
-    const isReplaced =
-      only === undefined &&
-      loads === undefined &&
-      members > 2 &&
-      drawn.number % EXTERNAL_ACKNOWLEDGER_EVERY === 0;
-    return isReplaced ? withExternalAcknowledger(drawn) : drawn;
+    if (only !== undefined || loads !== undefined || members <= 2) return drawn;
+    if (drawn.number % EXTERNAL_ACKNOWLEDGER_EVERY === 0) return withExternalAcknowledger(drawn);
+    const isStall = stallsEvery > 0 && drawn.number % stallsEvery === 0;
+    return isStall ? planStallIncident(drawn, seed + drawn.number / stallsEvery) : drawn;
   });
 }
 
