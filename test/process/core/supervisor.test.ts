@@ -11,6 +11,7 @@ import { installMemoryHolderLibrary } from "../../../agent/supervisor/holder";
 import compiled from "../../../agent/supervisor/holder.json";
 import { compileHolderLibrary, readGccVersion, hashHolderSource } from "../../../scripts/images/holder";
 import { readHostProcess } from "../../../sandbox/processes";
+import { isProcessStopped, waitUntilStopped } from "../../kit/process/freeze";
 import { sleep, waitUntil } from "../../kit/waits";
 
 const REPOSITORY = join(__dirname, "../../..");
@@ -125,7 +126,7 @@ test("I7: the watchdog kills mysqld without a heartbeat only while it is armed",
   });
 });
 
-test("I7: an unlimited lease suspends the watchdog until the next finite lease", async () => {
+test("I7: an unlimited lease disables the watchdog until the next finite lease", async () => {
   await start("sleep 60");
   await connect();
   const pid = await startMysqld("exec sleep 60");
@@ -136,10 +137,41 @@ test("I7: an unlimited lease suspends the watchdog until the next finite lease",
   await client.request({ do: "arm", armed: true });
   await sleep(900);
   expect(await client.request({ do: "state" })).toMatchObject({ pid, armed: true });
+  expect(isProcessStopped(pid)).toBe(false);
   client.beat(100);
+  await waitUntilStopped(pid);
   await waitUntil("the watchdog", () => exits.length > 0);
   client.close();
   expect(exits).toMatchObject([{ pid, watchdog: true }]);
+});
+
+/** Starts a mysqld and lets its lease expire. The supervisor may keep it suspended for ten minutes. */
+async function startSuspendedMysqld(): Promise<number> {
+  await start("exec sleep 60");
+  await connect();
+  const pid = await startMysqld("exec sleep 60");
+  socket?.write(`${JSON.stringify({ do: "beat", forMs: 100, suspendMs: 600_000 })}\n`);
+  await sendRequest({ do: "arm", armed: true });
+  await waitUntilStopped(pid);
+  return pid;
+}
+
+test("a renewed lease resumes a suspended mysqld", async () => {
+  const pid = await startSuspendedMysqld();
+  socket?.write(`${JSON.stringify({ do: "beat", forMs: 60_000, suspendMs: 600_000 })}\n`);
+  await waitUntil("mysqld to run again", () => !isProcessStopped(pid));
+  expect(await sendRequest({ do: "state" })).toMatchObject({ state: { pid, armed: true } });
+  await sendRequest({ do: "signal", signal: "SIGKILL" });
+});
+
+test.each([
+  ["steps down", () => sendRequest({ do: "arm", armed: false })],
+  ["exits", () => process.kill(Number(/agent started, pid (\d+)/.exec(output)?.[1]), "SIGKILL")],
+])("I7: a suspended mysqld is killed without being resumed when its agent %s", async (_what, end) => {
+  const pid = await startSuspendedMysqld();
+  await end();
+  await waitUntil("the watchdog", () => output.includes(`mysqld ${pid} exited: SIGKILL`));
+  expect(output).not.toContain("resumed mysqld");
 });
 
 test("a supervisor that was paused reads pending lease renewals before it kills mysqld", async () => {
@@ -274,6 +306,7 @@ test("a child process that outlives mysqld does not delay the next start", async
   await waitUntil("it has a child", () => existsSync(left) && readFileSync(left, "utf8").endsWith("\n"));
   try {
     await sendRequest({ do: "signal", signal: "SIGKILL" });
+    await waitUntil("the exit", () => exit() !== undefined);
     expect(await startMysqld("exec sleep 60")).toBeGreaterThan(0);
   } finally {
     process.kill(Number(readFileSync(left, "utf8")), "SIGKILL");

@@ -11,6 +11,7 @@ import {
   LAB_SECRETS,
   type LabMember,
 } from "../../mysqldLab";
+import { waitUntilStopped } from "../../../kit/process/freeze";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../semiSyncPair";
 
@@ -72,16 +73,19 @@ test("a nudge transaction releases a commit whose acknowledgement was lost", asy
   console.log(`nudged after ${Math.round(performance.now() - started)} ms`);
 });
 
-test("I7: the watchdog kills mysqld when the agent's heartbeat expires, and not earlier", async () => {
+test("I7: the watchdog suspends mysqld when the agent's heartbeat expires, and not earlier, and then kills it", async () => {
   lab = await openWatchdogLab();
   const from = a.events.length;
+  const pid = await a.pid();
   a.mysql.beat(performance.now() + 3_000);
   await a.mysql.watchdog(true);
   await sleep(500);
   const lastUntil = performance.now() + 3_000;
   a.mysql.beat(lastUntil);
-  await a.exited(from);
+  await waitUntilStopped(pid);
   expect(performance.now()).toBeGreaterThanOrEqual(lastUntil);
+  await a.exited(from);
+  expect(a.logged.join("\n")).not.toMatch(/watchdog: resumed mysqld/);
   expect(a.logged.join("\n")).toMatch(/watchdog: killing mysqld/);
 });
 
