@@ -88,5 +88,10 @@ export async function calibrateBacklogRows(cluster: IncidentCluster, targetMs: n
 async function timeUpdate(cluster: IncidentCluster, rows: number): Promise<number> {
   await createKeylessTable(cluster, rows);
   const { primary, replicas } = await cluster.readRoles();
-  return measureShortestBacklogMs(replicas, await startBacklog(cluster, primary));
+  // The writers slow the replicas down, so they run here as they do in a trial.
+  await cluster.startWriters();
+  const backlogMs = await measureShortestBacklogMs(replicas, await startBacklog(cluster, primary));
+  await cluster.clients.stopRun();
+  cluster.clients.deleteLog();
+  return backlogMs;
 }

@@ -16,6 +16,7 @@ import type { InstancePodSnapshot } from "../../kit/cluster/snapshot";
 import { FailoverTrialClients } from "../trials/clients";
 import { PorpoiseTrialCluster } from "../trials/porpoise";
 import { assertProgramOfBuild, hashFile, type Build } from "./builds";
+import { WRITE_LOAD, WRITERS } from "./clientFindings";
 
 export const CLUSTER: ClusterRef = { namespace: "bench-incidents", name: "shop" };
 export const RECOVERY_TIMEOUT_MS = 180_000;
@@ -61,6 +62,13 @@ export class IncidentCluster {
     const subject = await PorpoiseTrialCluster.attach(CLUSTER, { isNew: true });
     const { failover } = applyClusterDefaults((await readCluster(CLUSTER))?.spec ?? {});
     return new IncidentCluster(build, subject, parseDurationMs(failover.electionTimeout));
+  }
+
+  /** Returns the name of the run once every writer has committed. */
+  async startWriters(): Promise<string> {
+    const run = `${Date.now().toString(36)}-${process.pid.toString(36)}`;
+    await this.clients.startRun(run, WRITERS, RECOVERY_TIMEOUT_MS, WRITE_LOAD);
+    return run;
   }
 
   /** Stops the clients and the watches. The cluster keeps running. */

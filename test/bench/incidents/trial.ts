@@ -4,7 +4,7 @@ import { determineRejoinOutcome } from "../../kit/cluster/snapshot";
 import type { PrimaryAndTerm } from "../../kit/faults/incident";
 import { waitFor } from "../../kit/waits";
 import { verifyTrialData } from "../trials/trial";
-import { evaluateClients, hasPoolCommitted, WRITE_LOAD, WRITERS } from "./clientFindings";
+import { evaluateClients, hasPoolCommitted, WRITE_LOAD } from "./clientFindings";
 import { CLUSTER, RECOVERY_TIMEOUT_MS, type IncidentCluster, type Member, type MemberRoles } from "./cluster";
 import type { IncidentFindings, TrialMeasurements } from "./record";
 
@@ -42,8 +42,7 @@ export async function runIncidentTrial(
   index: number,
 ): Promise<TrialMeasurements> {
   const { clients, subject } = cluster;
-  const run = `${Date.now().toString(36)}-${process.pid.toString(36)}`;
-  await clients.startRun(run, WRITERS, RECOVERY_TIMEOUT_MS, WRITE_LOAD);
+  const run = await cluster.startWriters();
   const before = await cluster.readRoles();
   const timeoutLengthened = await cluster.isTimeoutLengthened(before);
   const { at, ...findings } = await incident({ cluster, ...before, index });
