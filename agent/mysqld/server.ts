@@ -182,11 +182,6 @@ export class MysqldServer {
     });
   }
 
-  /** How much longer writers may still be routed to this former primary. Zero once that time has passed. */
-  get lateMs(): number {
-    return Math.max(0, this.ledUntil + this.limits.lateMs - performance.now());
-  }
-
   /** Reuses an open session, because writers are waiting for the new primary. */
   private async countRejectedLogins(): Promise<number> {
     const row = await this.session("observe").row(REJECTED_LOGINS_QUERY, this.limits.readOnlyMs);
