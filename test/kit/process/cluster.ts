@@ -24,7 +24,7 @@ import { getAgentCertificateName } from "../../../capabilities/tls/names";
 import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../certificates";
 import { SMALL_MYSQLD_OPTIONS } from "./options";
 import { waitUntil } from "../waits";
-import { TEST_MYSQL_ACCOUNTS, LoopbackInstance, LOOPBACK_PORTS } from "./instance";
+import { TEST_MYSQL_ACCOUNTS, LoopbackInstance, LOOPBACK_PORTS, type PodProgramSource } from "./instance";
 import { prepareMysqlPackage, type MysqlPackage } from "./mysqlPackage";
 
 export { TEST_MYSQL_ACCOUNTS, connectAsApplication, LoopbackInstance, LOOPBACK_PORTS } from "./instance";
@@ -48,7 +48,7 @@ export interface LoopbackClusterOptions {
   /** The Node.js binary for supervisors and agents. Defaults to the one that Porpoise ships. */
   readonly node?: string;
   /** Directory with the supervisor and agent that pods start with. Defaults to those of this checkout. */
-  readonly programs?: string;
+  readonly programs?: PodProgramSource;
   /** The timeout for an agent to start and accept an intent. Defaults to one minute. */
   readonly intentLimitMs?: number;
   /** Adds a witness. */

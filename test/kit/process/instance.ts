@@ -25,6 +25,9 @@ export const TEST_MYSQL_ACCOUNTS = {
   app: { username: "app", password: "app-pw", database: "app" },
 };
 
+/** A directory, or a function that chooses one for each instance and file. Undefined selects this checkout. */
+export type PodProgramSource = string | ((ordinal: number, file: string) => string | undefined);
+
 /** The parts of the cluster that an instance depends on. */
 export interface InstanceClusterContext {
   readonly name: string;
@@ -38,7 +41,7 @@ export interface InstanceClusterContext {
     readonly template?: boolean;
     readonly image?: string;
     readonly node?: string;
-    readonly programs?: string;
+    readonly programs?: PodProgramSource;
     readonly encryptionKey?: string;
     readonly env?: Readonly<Record<string, string>>;
   };
@@ -102,8 +105,11 @@ export class LoopbackInstance {
 
   private async install(): Promise<void> {
     if ((await mkdir(this.bin, { recursive: true })) === undefined) return;
-    for (const file of ["supervisor.js", "agent.js"])
-      await copyFile(path.join(this.cluster.options.programs ?? BUNDLES, file), path.join(this.bin, file));
+    const { programs } = this.cluster.options;
+    for (const file of ["supervisor.js", "agent.js"]) {
+      const source = typeof programs === "function" ? programs(this.ordinal, file) : programs;
+      await copyFile(path.join(source ?? BUNDLES, file), path.join(this.bin, file));
+    }
   }
 
   /** Simulates the loss of the volume by restarting the instance on an empty one. */
