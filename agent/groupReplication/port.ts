@@ -3,7 +3,7 @@
  * implementation.
  */
 import type { MemberMysqld } from "../replication/control";
-import type { LateWriterGate } from "../replication/lateWriters";
+import type { LateWriterGate } from "../mysqld/lateWriters";
 import type { LeadershipEpoch, MemberId } from "../topology/member";
 import type { GroupObservation, GroupLeaderRow } from "./observation";
 import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";

@@ -169,7 +169,7 @@ export interface MysqldLimits {
   readonly declaredMs: number;
   /**
    * The longest time for which the nodes' proxies may still route clients to a member that has left the
-   * primary Service. It stays offline for that long (agent/replication/lateWriters.ts).
+   * primary Service. It stays offline for that long (agent/mysqld/lateWriters.ts).
    */
   readonly lateMs: number;
   /**

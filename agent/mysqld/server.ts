@@ -4,7 +4,7 @@
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { LateWriterGate } from "../replication/lateWriters";
+import { LateWriterGate } from "./lateWriters";
 import type { MemberId } from "../topology/member";
 import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
 import { AuditExcludedLogins } from "./auditExclusions";

@@ -2,7 +2,7 @@
  * The agent's side of the supervisor's socket. Without this connection the agent can no longer fence mysqld.
  */
 import { createConnection, type Socket } from "node:net";
-import { STALL_TOLERANCE_MS } from "../raft/timing";
+import { STALL_TOLERANCE_MS } from "../../api/wire/raft";
 import {
   createLineSplitter,
   type MysqldExit,

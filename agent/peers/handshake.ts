@@ -4,7 +4,7 @@ import { connect } from "node:net";
 /** `refusing` means that the machine is reachable but the agent is not running. */
 export type HandshakeResult = "listening" | "refusing" | "unreachable";
 
-/** No pod listens on this port (tcpmux). */
+/** No pod listens on this port. */
 const CLOSED_PORT = 1;
 
 /** After a handshake has completed, one with the closed port gets this long to complete as well. */

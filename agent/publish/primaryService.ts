@@ -1,6 +1,6 @@
 /**
  * Tracks whether the primary Service routes to this pod, so that a member that is not the primary can keep
- * rejecting the writers that arrive through it (agent/replication/lateWriters.ts).
+ * rejecting the writers that arrive through it (agent/mysqld/lateWriters.ts).
  */
 import { readFile, rm, writeFile } from "node:fs/promises";
 import type { ClusterIntent } from "../../api/wire/intent";

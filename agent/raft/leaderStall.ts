@@ -7,6 +7,7 @@
  */
 import { getInstanceName } from "../../api/kinds/names";
 import { computeElectionQuorum } from "../../api/plan/quorum";
+import { STALL_TOLERANCE_MS } from "../../api/wire/raft";
 import {
   buildSendAction,
   isVoter,
@@ -15,7 +16,6 @@ import {
   withDeadlines,
   withoutActions,
 } from "./state";
-import { STALL_TOLERANCE_MS } from "./timing";
 import type { MemberId, RaftAction, RaftEvent, RaftState, RaftStepInput, RaftStepResult } from "./types";
 import { getEffectiveElectionMinMs, getPreRestartPromiseExpiry, getVotePromiseExpiry } from "./votePromise";
 

@@ -15,13 +15,6 @@ import type { ElectionTuning } from "./types";
  */
 export const FENCE_BUDGET_MS = 100;
 
-/**
- * How long after its last successful heartbeat a stalled leader may still resume (protocol.md, Short stalls).
- * It covers a stall of 2 s, the heartbeat interval before it and new connections after it, and still lets
- * another member open within 4 s.
- */
-export const STALL_TOLERANCE_MS = 3_000;
-
 /** The arguments come from `spec.failover`. */
 export function computeElectionTuning(
   { heartbeatMs, electionTimeoutMs }: RaftTimingSettings,

@@ -8,8 +8,8 @@
  * writes for a second and gain nothing.
  */
 import { computeElectionQuorum } from "../../api/plan/quorum";
+import { STALL_TOLERANCE_MS } from "../../api/wire/raft";
 import { isVoter, listOtherVoters, persistState, withoutActions, listVoters } from "./state";
-import { STALL_TOLERANCE_MS } from "./timing";
 import type {
   HeartbeatMessage,
   HeartbeatHistory,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createSerialQueue } from "../serialQueue";
 import { FollowerReaders } from "./followerReaders";
-import type { ReaderAdmission } from "./lateWriters";
+import type { ReaderAdmission } from "../mysqld/lateWriters";
 
 function createFollower(admission: ReaderAdmission, isOpen = false) {
   const state = { admission, isOpen, following: 3 as number | undefined, fails: false, statements: 0 };

@@ -1,6 +1,6 @@
 /** Opens and closes a follower's mysqld to readers after its `follow` action, as lateWriters.ts decides. */
 import type { RaftTerm } from "../raft/types";
-import type { LateWriterGate, ReaderAdmission } from "./lateWriters";
+import type { LateWriterGate, ReaderAdmission } from "../mysqld/lateWriters";
 
 export interface FollowerReadersDependencies {
   readonly gate: Pick<LateWriterGate, "decide" | "poll">;

@@ -32,6 +32,13 @@ const members = boundedListSchema(memberId, 1_000);
 
 export type RaftTerm = number;
 
+/**
+ * How long after its last successful heartbeat a stalled leader may still resume (protocol.md, Short stalls).
+ * It covers a stall of 2 s, the heartbeat interval before it and new connections after it, and still lets
+ * another member open within 4 s.
+ */
+export const STALL_TOLERANCE_MS = 3_000;
+
 /** Why a leader gives up its term and asks another member to stand for election. */
 export type LeadershipTransferCause = "transfer" | "mysqld-died" | "stalled";
 /** Why an election took place. */

@@ -8,39 +8,10 @@ import {
   type ClusterFaultName,
 } from "./faults";
 import { BACKGROUND_LOADS, EXPLICIT_ONLY_LOADS, type BackgroundLoadName } from "./loads";
+import type { FaultIncidentPlan, PlannedFault, SecondFault, SecondFaultTrigger } from "./planTypes";
 import { planStallIncident } from "./stalls";
 
-/** The target's role at the time of the fault. */
-export type FaultTargetRole = "leader" | "follower";
-
-/** The event that an incident's second fault waits for. After a timeout, the fault is injected anyway. */
-export type SecondFaultTrigger = "at once" | "election" | "drain" | "rewind" | "clone";
-
-export interface PlannedFault {
-  readonly fault: ClusterFaultName;
-  readonly on: FaultTargetRole;
-  /** The delay after the trigger. */
-  readonly delayMs: number;
-  /** The time until the fault is undone. */
-  readonly lastsMs: number;
-  /** The fault lasts until a newer term has a primary. The incident fails if no failover happens. */
-  readonly deposes?: boolean;
-  /** Seeds the choice of member within the role, and the fault's own random choices. */
-  readonly seed: number;
-}
-
-export interface SecondFault extends PlannedFault {
-  readonly moment: SecondFaultTrigger;
-}
-
-export interface FaultIncidentPlan {
-  readonly number: number;
-  /** Seeds the clients' random choices. */
-  readonly seed: number;
-  readonly load: BackgroundLoadName;
-  readonly first: PlannedFault;
-  readonly second?: SecondFault;
-}
+export type * from "./planTypes";
 
 export interface FaultPlanOptions {
   readonly seed: number;

@@ -2,7 +2,7 @@
 import { createSeededRandom, type RandomNumberSource } from "../kit/random";
 import type { ClusterFaultName } from "./faults";
 import type { BackgroundLoadName } from "./loads";
-import type { FaultIncidentPlan, PlannedFault, SecondFault, SecondFaultTrigger } from "./plan";
+import type { FaultIncidentPlan, PlannedFault, SecondFault, SecondFaultTrigger } from "./planTypes";
 
 interface StallKind {
   readonly fault: ClusterFaultName;
@@ -61,7 +61,7 @@ export function planStallIncident(
   position: number,
 ): FaultIncidentPlan {
   const random = createSeededRandom(first.seed);
-  const kind = STALL_KINDS[position % STALL_KINDS.length] as StallKind;
+  const kind = STALL_KINDS[position % STALL_KINDS.length];
   const { fault, load = "none", deposes } = kind;
   const stall: PlannedFault = { ...first, fault, on: "leader", lastsMs: drawBetween(kind.lastsMs, random) };
   return position % 2 === 0
@@ -74,9 +74,9 @@ function drawSecondFault(
   first: PlannedFault,
   random: RandomNumberSource,
 ): SecondFault {
-  const moment = triggers[Math.floor(random() * triggers.length)] as SecondFaultTrigger;
+  const moment = triggers[Math.floor(random() * triggers.length)];
   return {
-    fault: SECOND_FAULTS[Math.floor(random() * SECOND_FAULTS.length)] as ClusterFaultName,
+    fault: SECOND_FAULTS[Math.floor(random() * SECOND_FAULTS.length)],
     on: random() < 0.5 ? "leader" : "follower",
     moment,
     delayMs: drawBetween([0, moment === "at once" ? first.lastsMs : 1_500], random),

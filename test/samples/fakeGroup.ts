@@ -6,7 +6,7 @@ import type {
   MultiPrimarySettings,
 } from "../../agent/groupReplication/port";
 import type { ClockPort } from "../../agent/ports";
-import type { ReaderAdmission } from "../../agent/replication/lateWriters";
+import type { ReaderAdmission } from "../../agent/mysqld/lateWriters";
 import type { KubernetesEventText } from "../../agent/topology/dependencies";
 import type { ReplicationTopology } from "../../agent/topology/topology";
 

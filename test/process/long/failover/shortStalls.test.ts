@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import { delayPeerTraffic } from "../../../faults/delay";
 import { setLinkDown, setLinkUp } from "../../../faults/network";
 import { freezeInCgroup } from "../../../kit/process/cgroupFreezer";
-import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
+import type { LoopbackCluster } from "../../../kit/process/cluster";
 import { waitUntilStopped } from "../../../kit/process/freeze";
 import { sleep } from "../../../kit/waits";
 import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../namespaces";
@@ -66,7 +66,7 @@ testInNamespace(
   async () => {
     const cluster = await startDistantCluster();
     const { before, after } = await expectNoDataLoss(cluster, ({ replicas }) =>
-      switchOverTo(cluster, replicas[0] as LoopbackInstance),
+      switchOverTo(cluster, replicas[0]),
     );
     expect(after.term).toBe(before.term + 1);
     await expectNoDataLoss(cluster, async (roles) => {

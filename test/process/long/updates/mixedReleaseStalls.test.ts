@@ -3,7 +3,7 @@
  * agents do not wait for a stalled leader. A short stall may then cause a failover, but must lose nothing.
  */
 import { expect } from "vitest";
-import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
+import type { LoopbackCluster } from "../../../kit/process/cluster";
 import { isProcessStopped } from "../../../kit/process/freeze";
 import { RELEASE_0_4_0, buildReleasedPrograms } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
@@ -77,7 +77,7 @@ for (const [title, pods] of Object.entries(CLUSTERS))
       () => cutAllMembersFor(cluster, SHORT_STALL_MS),
     ];
     for (const fault of faults) {
-      await switchOverTo(cluster, cluster.instances[0] as LoopbackInstance);
+      await switchOverTo(cluster, cluster.instances[0]);
       await expectNoDataLoss(cluster, fault);
     }
   });

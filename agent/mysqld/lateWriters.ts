@@ -5,7 +5,7 @@
  *
  * This decides only when a member admits clients, in any topology. Replication and elections ignore it.
  */
-import type { PrimaryServicePort, PrimaryServiceState } from "../mysqld/options";
+import type { PrimaryServicePort, PrimaryServiceState } from "./options";
 
 /**
  * A node's proxy that is not overloaded applies a Service change within this time (agent/publish/kubeTarget.ts).

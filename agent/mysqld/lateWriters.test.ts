@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { PrimaryServiceState } from "../mysqld/options";
+import type { PrimaryServiceState } from "./options";
 import { LateWriterGate } from "./lateWriters";
 
 interface Scenario {
