@@ -256,9 +256,7 @@ export const CLUSTER_FAULTS = {
     await blockPortForPeers(victim.cable, cables(others), MYSQL_PORT);
     return () => healPartition(victim.cable);
   },
-} as const satisfies Partial<
-  Record<AnyFaultName | "all-isolated" | "mysql-port-blocked", InjectClusterFault>
->;
+} as const satisfies Partial<Record<AnyFaultName, InjectClusterFault>>;
 
 export type ClusterFaultName = keyof typeof CLUSTER_FAULTS;
 

@@ -52,7 +52,9 @@ export function planProxyIncident(
   const drawn = pick(Object.keys(PROXY_FAULTS) as [ProxyFaultName, ...ProxyFaultName[]]);
   const fault = only ?? drawn;
   const victim = pick([0, 0, 0, 0, 0, 0, 1, 2] as const);
-  const [lastsMs, awayMs] = [500 + Math.floor(next() * 2_500), Math.floor(next() * 1_500)];
+  // A freeze must last for more than 3 s to cause a failover.
+  const spanMs = fault === "pod-frozen" ? 5_000 : 2_500;
+  const [lastsMs, awayMs] = [500 + Math.floor(next() * spanMs), Math.floor(next() * 1_500)];
   const [which, isKilled] = [next(), next() < 1 / 3 || fault === "program-killed"];
   const programs = types.map(
     (type) =>

@@ -21,6 +21,8 @@ export const FAULT_DESCRIPTIONS = {
   mute: "the other members receive nothing from the pod",
   "pair-cut": "two members cannot reach each other",
   split: "a network partition splits the members into two groups",
+  "all-isolated": "no member can reach any other member",
+  "mysql-port-blocked": "the other members cannot reach the member's mysqld, but can reach its agent",
   flapping: "the pod is isolated repeatedly",
   "disk-full": "the data volume is full",
   "fsync-slow": "the member's disk is slow",
