@@ -129,7 +129,15 @@ test("only the leader reports its peers, including unresponsive ones", () => {
     },
   );
   expect(buildPeerStatuses(state, SAMPLE_NOW_MS)).toEqual([
-    { memberId: MEMBER_B, name: "x-1", role: "voter", answeredMsAgo: 100, receiving: true, lagMs: 40 },
+    {
+      memberId: MEMBER_B,
+      name: "x-1",
+      role: "voter",
+      answeredMsAgo: 100,
+      receiving: true,
+      canVote: true,
+      lagMs: 40,
+    },
     { memberId: MEMBER_C, name: "x-2", role: "witness", answeredMsAgo: undefined, receiving: false },
     { memberId: "r-0.e", name: "r-0", role: "learner", answeredMsAgo: undefined, receiving: false },
   ]);
