@@ -36,6 +36,9 @@ export function onHeartbeat(
 ): RaftStepResult {
   if (!isFromOwnCluster(state, heartbeat)) return withoutActions(state);
   if (heartbeat.term < state.durable.term) return [state, [buildReply(state, heartbeat)]];
+  // I10: the sender may have been replaced. A wiped member that followed it would pass its tail on to any
+  // receiver that still points to this instance from a later term.
+  if (heartbeat.isSuspended === true && heartbeat.term > state.durable.term) return withoutActions(state);
   return chainSteps(
     enterHeartbeatTerm(state, heartbeat, input),
     (current) => persistState(current, getDurableChanges(current, heartbeat)),

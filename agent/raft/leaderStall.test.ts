@@ -81,6 +81,15 @@ describe("a follower whose leader falls silent", () => {
   });
 });
 
+test("I10: a member does not enter the term of a suspended leader, which may have been replaced", () => {
+  const heartbeat = receive(sampleHeartbeat({ canSuspend: true, isSuspended: true }));
+  const newcomer = sampleRaftState({ durable: { term: 0 } });
+  expect(step(newcomer, heartbeat, at(0))).toEqual([newcomer, []]);
+  expect(listSentMessages(step(sampleRaftState(), heartbeat, at(0))[1])).toMatchObject([
+    { type: "heartbeatReply" },
+  ]);
+});
+
 describe("a leader whose lease expires", () => {
   const createLeader = (canSuspend = true, role = {}) =>
     sampleLeaderState(

@@ -111,6 +111,7 @@ function buildHeartbeat(
     held: now - (state.observedAt ?? -Infinity) < MAX_OBSERVATION_AGE_MS ? state.received : undefined,
     turn: role.turn,
     canSuspend: canRideOutStall(state, role) || undefined,
+    isSuspended: (canRideOutStall(state, role) && role.leaseUntil <= now) || undefined,
   };
 }
 

@@ -193,6 +193,8 @@ export const RAFT_MESSAGE_SCHEMAS = {
     turn: maybe(SWITCHOVER_PREPARATION),
     /** The leader suspends mysqld if its lease expires, so it is worth waiting for (agent/raft/leaderStall.ts). */
     canSuspend: maybe(booleanSchema),
+    /** The leader's lease has expired, so a newer leader may exist. */
+    isSuspended: maybe(booleanSchema),
   }),
 
   heartbeatReply: objectSchema({

@@ -40,6 +40,10 @@ test("I1-I12 and liveness hold over fixed schedules", () => {
   expect(terms).toBeGreaterThan(BASIC_SCHEDULES * 1.75);
 });
 
+test("I10: a wiped member does not relay the tail of a suspended leader that has been replaced", () => {
+  expect(runFaultSchedule(18_579).failure).toBeUndefined();
+});
+
 test("the invariants and liveness hold over the harder schedules above the recorded seeds", () => {
   expect(expectSchedulesToPass(LAST_RECORDED_SEED + 1, HARDER_SCHEDULES).terms).toBeGreaterThan(
     HARDER_SCHEDULES * 2,
