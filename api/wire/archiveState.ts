@@ -87,5 +87,10 @@ export const ARCHIVE_STATE_SCHEMA = objectSchema({
    * yet.
    */
   needs: fallback(maybe(listSchema(stringSchema)), undefined),
+  /**
+   * When each timeline after the first started, oldest first. Absent if not known yet. Releases up to 0.4.0
+   * omit this.
+   */
+  timelineStarts: fallback(maybe(listSchema(timestamp)), undefined),
 });
 export type ArchiveState = InferMessage<typeof ARCHIVE_STATE_SCHEMA>;

@@ -2,7 +2,7 @@
 import type { ArchiveSegment, ArchiveCheckpoint } from "../../api/wire/archive";
 import type { ArchiveGap } from "../../api/wire/archiveState";
 import type { GtidText } from "../../api/mysql/gtid";
-import type { BaseBackup } from "../../api/plan/retention";
+import type { BaseBackup } from "../../api/plan/recoveryWindow";
 import type { RandomNumberSource } from "../kit/random";
 
 const UUID = "aaaaaaaa-0000-0000-0000-000000000001";

@@ -1,7 +1,7 @@
 /** The state of an archive and its base backups, which each attempt reads from the store and then updates. */
 import type { ArchiveSegment, ArchiveCheckpoint } from "../../../api/wire/archive";
 import { formatGtidSet, parseGtidSet, unionGtidSets, type GtidSet } from "../../../api/mysql/gtid";
-import type { BaseBackup, BinlogArchiveOutline } from "../../../api/plan/retention";
+import type { BaseBackup, BinlogArchiveOutline } from "../../../api/plan/recoveryWindow";
 import { resolveBasePath } from "../catalog/layout";
 import { InvalidManifestError } from "../catalog/manifest";
 import { listBaseBackupPaths, readBackupManifest } from "../physical/storedBackups";

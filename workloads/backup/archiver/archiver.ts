@@ -7,7 +7,11 @@ import { formatGtidSet } from "../../../api/mysql/gtid";
 import type { ArchiverConfig } from "../../../api/wire/archive";
 import { BACKUP_POLL_INTERVAL_MS, type ArchiveState } from "../../../api/wire/archiveState";
 import { getErrorMessage } from "../../../lib/errorMessage";
-import { computeRecoveryWindow, type BaseBackup, type RecoveryWindow } from "../../../api/plan/retention";
+import {
+  computeRecoveryWindow,
+  type BaseBackup,
+  type RecoveryWindow,
+} from "../../../api/plan/recoveryWindow";
 import { computeBackoffMs } from "../../../lib/backoff";
 import { readBackupKey } from "../catalog/encryption";
 import { openBinlogArchive, type StoredBinlogArchive } from "../replay/storedArchive";

@@ -1,6 +1,6 @@
 /** Decides whether the primary continues the archived history or needs a new timeline (docs/adr/0044). */
 import { countGtids, EMPTY_GTID_SET, parseGtidSet } from "../../../api/mysql/gtid";
-import type { BaseBackup } from "../../../api/plan/retention";
+import type { BaseBackup } from "../../../api/plan/recoveryWindow";
 import type { ArchiveSegment } from "../../../api/wire/archive";
 import type { TimelineForkCause } from "../../../api/wire/archiveState";
 import { getTimelineId, type CommitStamp } from "../../../api/wire/timeline";

@@ -3,7 +3,7 @@
  * window, nor decide which segments are deleted (docs/adr/0044).
  */
 import { hasGtid } from "../../../api/mysql/gtid";
-import { backupStartedAfter, computeRecoveryWindow, type BaseBackup } from "../../../api/plan/retention";
+import { backupStartedAfter, computeRecoveryWindow, type BaseBackup } from "../../../api/plan/recoveryWindow";
 import type { ArchiveHistory } from "../replay/history";
 import {
   timelineContainsCommit,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { formatSegmentNumber } from "../../../api/wire/archive";
 import { formatGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
-import { computeRecoveryWindow } from "../../../api/plan/retention";
+import { computeRecoveryWindow } from "../../../api/plan/recoveryWindow";
 import { createSeededRandom } from "../../../test/kit/random";
 import {
   getSampleCommitTime,

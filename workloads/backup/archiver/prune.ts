@@ -1,7 +1,7 @@
 /** Deletes segments that the recovery window does not need, and the leftovers of killed archivers. */
 import { formatSegmentNumber, type ArchiveSegment } from "../../../api/wire/archive";
 import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
-import { backupStartedAfter, type BaseBackup } from "../../../api/plan/retention";
+import { backupStartedAfter, type BaseBackup } from "../../../api/plan/recoveryWindow";
 import type { StoredObject } from "../store/store";
 import { listSegmentNumbers, type BinlogSegmentStore } from "./segments";
 import { getGtidsBeforeSegment, buildArchiveOutline, type ArchiveProgress } from "./archiveProgress";

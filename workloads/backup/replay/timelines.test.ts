@@ -1,7 +1,7 @@
 /** Restores, retention and the archiver's decisions when two histories have used the same GTIDs. */
 import { describe, expect, test } from "vitest";
 import { EMPTY_GTID_SET, parseGtidSet } from "../../../api/mysql/gtid";
-import { computeRecoveryWindow } from "../../../api/plan/retention";
+import { computeRecoveryWindow } from "../../../api/plan/recoveryWindow";
 import type { ArchiveSegment } from "../../../api/wire/archive";
 import type { BackupManifest, RestoreTarget } from "../../../api/wire/backups";
 import { buildArchiveOutline } from "../archiver/archiveProgress";
