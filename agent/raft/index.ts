@@ -1,6 +1,7 @@
 /** The public interface of the Raft core. types.ts has the caller's contract. */
 export { step, getNextTimerDeadline } from "./step";
 export { listDataVoters, createDurableRaftState, createInitialRaftState, isVoter } from "./state";
+export { ELECTION_REASONS } from "./leader";
 export { isSoleVoter } from "./sendHeartbeats";
 export { SAVE_POLL_MS, stepWhileSaving } from "./keepAlive";
 export { computeElectionTuning } from "./timing";

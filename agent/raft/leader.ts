@@ -40,7 +40,7 @@ import type {
 /** A winner with less lag finishes draining before the node proxies route clients to it. */
 const MAX_LAG_FOR_EARLY_PUBLISH_MS = 500;
 
-const REASONS: Readonly<Record<ElectionCause, string>> = {
+export const ELECTION_REASONS: Readonly<Record<ElectionCause, string>> = {
   "leader-silent": "the previous primary stopped responding",
   "mysqld-died": "mysqld exited on the previous primary",
   stalled: "the previous primary could not make progress",
@@ -75,7 +75,7 @@ export function becomeLeader(
     admitting: [],
     failures: 0,
     givenUp: 0,
-    reason: REASONS[cause],
+    reason: ELECTION_REASONS[cause],
     cause,
   };
   const stamped = config === undefined ? undefined : { ...config, term, k: computeRequiredAcks(config) };

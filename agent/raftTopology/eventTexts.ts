@@ -2,6 +2,7 @@
 import { EVENT_TYPE_BY_REASON } from "../../api/kinds/events";
 import { getInstanceName } from "../../api/kinds/names";
 import type { FailoverRecord } from "../../api/wire/memberStatus";
+import { ELECTION_REASONS } from "../raft";
 import type { RaftAnnouncement } from "../raft/types";
 import type { KubernetesEventText } from "../topology/dependencies";
 
@@ -19,9 +20,8 @@ type MessageBuilders = {
 };
 
 const FAILURE_TEXTS: Readonly<Partial<Record<FailoverRecord["reason"], string>>> = {
-  "leader-silent": "the previous primary stopped responding",
-  "mysqld-died": "mysqld exited on the previous primary",
-  stalled: "the previous primary could not make progress",
+  ...ELECTION_REASONS,
+  transfer: undefined,
 };
 
 const MESSAGE_BUILDERS: MessageBuilders = {

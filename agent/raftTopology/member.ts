@@ -37,7 +37,7 @@ export function getElectionStage({ role }: RaftState): string {
 }
 
 /** The lease of the only voter does not expire. */
-function getLeaseEnd(state: RaftState): number | undefined {
+export function getLeaseEnd(state: RaftState): number | undefined {
   if (state.role.role !== "leader") return undefined;
   return isSoleVoter(state) ? Infinity : state.role.leaseUntil;
 }

@@ -10,11 +10,11 @@ import {
   describeMembershipWait,
   buildZoneDurabilityStatus,
   isMysqldStartDeferred,
-  isSoleVoter,
 } from "../raft";
 import type { RaftState } from "../raft/types";
 import type { TopologyStatusReport } from "../topology/member";
 import type { ActiveWriteThrottle } from "./catchUp";
+import { getLeaseEnd } from "./member";
 import { buildMembershipChangeStatus, buildPeerStatuses } from "./peerStatus";
 import { getStartOrPromotionError, describeRaftPhase } from "./phase";
 import { mayStillAcceptWrites } from "./swapReadiness";
@@ -62,7 +62,7 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
 }
 
 const isLeaseExpired = ({ state, now }: ServingStateInput): boolean =>
-  state.role.role === "leader" && state.role.leaseUntil <= now && !isSoleVoter(state);
+  (getLeaseEnd(state) ?? Infinity) <= now;
 
 /** MySQL keeps the last error even after the failed thread is running again. */
 function getReplicationError({ replication }: MysqldSnapshot): string | undefined {

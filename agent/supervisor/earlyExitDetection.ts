@@ -31,12 +31,14 @@ export function readFileHead(path: string): string {
   }
 }
 
+/** Returns the fields of proc_pid_stat(5) after the command name, which may contain spaces and parentheses. */
+export const splitProcStat = (stat: string): string[] => stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+
 /**
  * Checks proc_pid_stat(5) text for state Z or X, or the exiting flag. The state alone is not enough: if the
  * main thread exits last, it frees the memory itself and becomes a zombie only afterwards.
  */
 export function procStatShowsExit(stat: string): boolean {
-  // The fields follow the command name, which may itself contain spaces and parentheses.
-  const [state = "", , , , , , flags = "0"] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const [state = "", , , , , , flags = "0"] = splitProcStat(stat);
   return state === "Z" || state === "X" || (Number(flags) & EXITING) !== 0;
 }

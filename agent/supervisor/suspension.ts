@@ -5,7 +5,7 @@
  * gets a CPU. Until then they can serve clients.
  */
 import type { ChildProcess } from "node:child_process";
-import { readFileHead } from "./earlyExitDetection";
+import { readFileHead, splitProcStat } from "./earlyExitDetection";
 
 /** The lease leaves 100 ms for fencing, and the rest is reserved for SIGKILL (I7). */
 const STOP_TIMEOUT_MS = 80;
@@ -24,9 +24,9 @@ export interface ProcessActivity {
   readonly ticks: number;
 }
 
-/** Parses proc_pid_stat(5) text. The fields follow the command name, which may contain spaces. */
+/** Parses proc_pid_stat(5) text. */
 export function parseProcessActivity(stat: string): ProcessActivity {
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const fields = splitProcStat(stat);
   return { isStopped: "TtZX".includes(fields[0] ?? ""), ticks: Number(fields[11]) + Number(fields[12]) };
 }
 
