@@ -97,7 +97,11 @@ export interface BackupManifest {
   /** The instance that it was read from. */
   readonly source: string;
   readonly begunAt: string;
+  /** When the copy was complete, which is the time of its data. Absent for snapshots, and up to 0.4.0. */
+  readonly dataAt?: string;
   readonly endedAt: string;
+  /** The MySQLBackup is in a namespace that the cluster does not trust. Absent up to 0.4.0. */
+  readonly isGuest?: true;
   /** The uncompressed size. */
   readonly dataBytes: number;
   readonly storedBytes: number;
@@ -208,6 +212,8 @@ export interface BackupJobConfig extends CommonJobConfig {
   readonly clusterId: string;
   /** Name of the MySQLBackup. */
   readonly backup: string;
+  /** The MySQLBackup is in a namespace that the cluster does not trust. */
+  readonly isGuest?: true;
   /** The result of `buildBackupPath`. A retried Job uses the same path. */
   readonly path: string;
   readonly source: {
@@ -390,6 +396,7 @@ export type BackupJobResult =
       readonly dataBytes: number;
       readonly storedBytes: number;
       readonly begunAt: string;
+      readonly dataAt?: string;
       readonly endedAt: string;
       /** For a differential backup: the path of its base, which `storedBytes` does not include. */
       readonly base?: string;
