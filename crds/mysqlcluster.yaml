@@ -3240,6 +3240,14 @@ spec:
                         Instances that have suspended binary log purging because the logs have not been archived yet.
                       x-kubernetes-list-type: set
                       items: { type: string, maxLength: 64 }
+                    timelineStarts:
+                      type: array
+                      maxItems: 32
+                      description: >-
+                        Start times of the archive's latest timelines after the first, oldest first. A backup that
+                        began before the last of these times does not contain the current data.
+                      x-kubernetes-list-type: atomic
+                      items: { type: string, format: date-time }
                     noSnapshots:
                       type: object
                       description: >-
