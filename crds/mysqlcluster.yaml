@@ -1836,7 +1836,7 @@ spec:
                             type: string,
                             minLength: 1,
                             maxLength: 1024,
-                            description: "Path of the backup in the store, as in the MySQLBackup's status.path. If a cluster ID is given instead, Porpoise selects the most suitable backup of that cluster.",
+                            description: "Path of the backup in the store, as in the MySQLBackup's status.path. If a cluster ID is given instead, Porpoise selects the most suitable backup of that cluster. If the store also has backups of a copy of that cluster, use <folder>/base to choose one history.",
                           }
                         to:
                           type: object
@@ -2977,6 +2977,12 @@ spec:
                 image: { type: string, maxLength: 512, description: "Running MySQL image." }
                 clusterId:
                   { type: string, maxLength: 36, description: UUID given to this cluster's data at creation. }
+                backupFolder:
+                  type: string
+                  maxLength: 128
+                  description: >-
+                    Folder in each backup store that holds this cluster's backups and binary log archive. It is the
+                    cluster ID, with a suffix if the cluster is a copy of another. Absent if the cluster has no store.
                 formerClusterIds:
                   type: array
                   maxItems: 64

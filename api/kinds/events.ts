@@ -43,6 +43,7 @@ export const EVENT_TYPE_BY_REASON = {
   LogsKept: "Warning",
   LogsReleased: "Normal",
   LogsGivenUp: "Warning",
+  CopyDetected: "Warning",
   Refused: "Warning",
   // Accounts and databases.
   Granted: "Normal",

@@ -39,6 +39,11 @@ export const ANNOTATION = {
   runOnce: "porpoise.dev/run-once",
   /** On a MySQLCluster: the cluster IDs whose re-created MySQLBackups it takes over, separated by commas. */
   adoptBackups: "porpoise.dev/adopt-backups",
+  /**
+   * On a MySQLCluster and Secret `<c>-system`: the object's own UID, followed by the suffix of its backup
+   * folder if it has one. An object with another UID is a copy (backupFolder.ts).
+   */
+  backupWriter: "porpoise.dev/backup-writer",
   /** On Secret `<c>-app`: the namespace that its host names were written for. */
   namespace: "porpoise.dev/namespace",
   revision: "porpoise.dev/revision",
