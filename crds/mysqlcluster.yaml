@@ -3246,6 +3246,15 @@ spec:
                         Instances that have suspended binary log purging because the logs have not been archived yet.
                       x-kubernetes-list-type: set
                       items: { type: string, maxLength: 64 }
+                    timelineEnds:
+                      type: array
+                      maxItems: 32
+                      description: >-
+                        Last archived times of the timelines that have ended, oldest first. The history of a backup
+                        that began between such a time and the next timeline's start is unknown, so that backup does
+                        not replace an earlier one.
+                      x-kubernetes-list-type: atomic
+                      items: { type: string, format: date-time }
                     timelineStarts:
                       type: array
                       maxItems: 32
