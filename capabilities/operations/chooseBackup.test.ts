@@ -20,6 +20,6 @@ test.each([
   "a rebuild on $series uses only a backup that it can open, given $versions",
   ({ series, versions, choice }) => {
     const backups = versions.map((version, at) => buildBackup(version, at + 1));
-    expect(chooseRebuildBackup(backups, { cluster: "shop", clusterId: "id", series })).toEqual(choice);
+    expect(chooseRebuildBackup(backups, { cluster: "shop", folder: "id", series })).toEqual(choice);
   },
 );

@@ -6,6 +6,7 @@ import { BACKUP_FOLDERS } from "../../api/wire/backups";
 import { containsGtidSet, parseGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
 import { listIntermediateSeries } from "../../api/mysql/series";
 import { compareSeries, getMysqlSeriesName } from "../../api/mysql/versions";
+import { getBackupFolder } from "../../api/kinds/backupFolder";
 import { LABEL } from "../../api/kinds/labels";
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../api/kinds/names";
@@ -16,8 +17,8 @@ export type RebuildBackupChoice = { readonly name: string } | { readonly refused
 
 export interface RebuildBackupCriteria {
   readonly cluster: string;
-  /** Excludes the backups of an earlier cluster with the same name. */
-  readonly clusterId: string;
+  /** Excludes the backups of an earlier cluster with the same name, and those of a copy's original. */
+  readonly folder: string;
   /** The GTIDs that were purged from the primary's binary logs. Absent if its agent does not report them. */
   readonly purged?: GtidText;
   /** The series that the rebuilt instance will run. */
@@ -27,12 +28,12 @@ export interface RebuildBackupCriteria {
 /** Returns the newest successful backup that contains all purged transactions. Pure. */
 export function chooseRebuildBackup(
   backups: readonly MySQLBackup[],
-  { cluster, clusterId, purged, series }: RebuildBackupCriteria,
+  { cluster, folder, purged, series }: RebuildBackupCriteria,
 ): RebuildBackupChoice {
   const endedMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
   const physical = backups
     .filter(
-      ({ metadata, status }) => metadata.deletionTimestamp === undefined && isUsableBackup(status, clusterId),
+      ({ metadata, status }) => metadata.deletionTimestamp === undefined && isUsableBackup(status, folder),
     )
     .sort((a, b) => endedMs(b) - endedMs(a));
   const candidates = physical.filter(({ status }) => canOpen(series, status?.version));
@@ -73,8 +74,8 @@ function containsPurged(gtids: string, purgedGtids: GtidSet): boolean {
 }
 
 /** A logical backup has no position from which a member could resume replication. */
-const isUsableBackup = (status: MySQLBackup["status"], clusterId: string): boolean =>
-  status?.phase === "Succeeded" && status.path?.startsWith(`${clusterId}/${BACKUP_FOLDERS.clone}/`) === true;
+const isUsableBackup = (status: MySQLBackup["status"], folder: string): boolean =>
+  status?.phase === "Succeeded" && status.path?.startsWith(`${folder}/${BACKUP_FOLDERS.clone}/`) === true;
 
 export async function findRebuildBackup(
   { kube, namespace, name, clusterId, cluster }: ReconcileContext,
@@ -88,7 +89,7 @@ export async function findRebuildBackup(
   });
   return chooseRebuildBackup(backups, {
     cluster: name,
-    clusterId,
+    folder: getBackupFolder(cluster, clusterId),
     purged,
     series: getMysqlSeriesName(cluster.spec.version),
   });

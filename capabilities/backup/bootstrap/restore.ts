@@ -2,6 +2,7 @@
  * Resolves the backup from which a new cluster is bootstrapped (spec.bootstrap.restore). firstVolume.ts runs
  * the Job.
  */
+import { formatHistoryPath, getBackupFolder } from "../../../api/kinds/backupFolder";
 import type { RestoreJobConfig } from "../../../api/wire/backups";
 import type { AdoptSnapshotConfig } from "../../../api/wire/snapshots";
 import {
@@ -82,7 +83,11 @@ async function bootstrapFromCluster(context: ReconcileContext): Promise<Partial<
   const facts = await bootstrapFirstVolume(context, "restore", async () => {
     if (store === undefined) return resolveCloneBootstrap(context);
     const site = await findClusterToClone(context);
-    const found = "waitsFor" in site ? site : await planRestoreJob(context, { store, path: site.clusterId });
+    if ("waitsFor" in site) return site;
+    const { cluster: source, clusterId } = site;
+    // A remote source is known only by its ID, so the Job asks for a choice if that cluster has been copied.
+    const path = source ? formatHistoryPath(getBackupFolder(source, clusterId)) : clusterId;
+    const found = await planRestoreJob(context, { store, path });
     return "config" in found ? { ...found, ...buildPeriodicRetryPolicy(context) } : found;
   });
   if (!facts.restoring) await deleteCloneCredentials(context);

@@ -1,16 +1,18 @@
 /**
- * Records the finalizer, the cluster ID and whether the cluster has ever had a primary, before anything is
- * created for it. These are metadata, because a status can be lost (in an etcd restore, or when a tool copies
- * the object), and a cluster that loses its ID or is bootstrapped twice loses data.
+ * Records the finalizer, the cluster ID, the backup folder and whether the cluster has ever had a primary,
+ * before anything is created for it. These are metadata, because a status can be lost (in an etcd restore, or
+ * when a tool copies the object), and a cluster that loses its ID or is bootstrapped twice loses data.
  *
  * A MySQLCluster that is recreated over retained volumes adopts the ID stored on Secret `<c>-system`.
  */
 import { randomUUID } from "node:crypto";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { formatBackupWriter } from "../../../api/kinds/backupFolder";
 import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { listWritablePrimaries } from "./members/leadership";
+import { chooseBackupFolder, type BackupFolderChoice } from "./identityFolder";
 import { guardSiteRole } from "./siteRole";
 import { parseClusterIds, listInstancesWithVolumes } from "./retainedSecrets";
 import { type KubeObject, toObjectRef, type Secret } from "../../../lib/kube/objects";
@@ -86,12 +88,15 @@ function readRecordedIdentity(
 export function buildIdentityPatch(
   { metadata }: MySQLCluster,
   identity: ClusterIdentity,
+  backupFolder?: string,
 ): object | undefined {
-  const { finalizers = [], labels = {}, annotations = {}, resourceVersion, name } = metadata;
+  const { finalizers = [], labels = {}, annotations = {}, resourceVersion, name, uid } = metadata;
   const wanted: Record<string, string> = { [ANNOTATION.clusterId]: identity.clusterId };
   if (identity.initialised) wanted[ANNOTATION.initialised] = "true";
   if (identity.formerClusterIds.length > 0)
     wanted[ANNOTATION.formerClusterIds] = identity.formerClusterIds.join(",");
+  if (backupFolder !== undefined && uid !== undefined)
+    wanted[ANNOTATION.backupWriter] = formatBackupWriter(uid, backupFolder);
   const missing = Object.entries(wanted).filter(([key, value]) => annotations[key] !== value);
   const complete =
     finalizers.includes(CLEANUP_FINALIZER) && labels[LABEL.cluster] === name && missing.length === 0;
@@ -132,6 +137,7 @@ export async function ensureClusterIdentity(
     readonly cluster: MySQLCluster;
     readonly origin: ClusterIdentityOrigin;
     readonly found: ClusterIdentitySources;
+    readonly backups: BackupFolderChoice;
   }
 > {
   const listed = secrets.get(resourceNames.systemSecret(cluster.metadata.name));
@@ -141,9 +147,10 @@ export async function ensureClusterIdentity(
   const { origin, clusterId = randomUUID(), ...rest } = resolveClusterIdentity(cluster, found);
   const initialised = rest.initialised || (await hasPublishedPrimary(kube, cluster, clusterId));
   const identity = { clusterId, ...rest, initialised };
-  const patch = buildIdentityPatch(cluster, identity);
+  const backups = chooseBackupFolder(cluster, { ...identity, ...found, isNew: origin === "new" });
+  const patch = buildIdentityPatch(cluster, identity, backups.folder);
   const stored = patch ? await kube.patch<MySQLCluster>(toObjectRef(cluster), patch) : cluster;
-  return { ...identity, cluster: await guardSiteRole(kube, stored, identity), origin, found };
+  return { ...identity, cluster: await guardSiteRole(kube, stored, identity), origin, found, backups };
 }
 
 /** Searches by name, because a Secret or volume that was restored from a backup may have no labels. */

@@ -2,6 +2,7 @@
  * The Secrets that hold the passwords and the cluster ID must live as long as the data. While volumes are to
  * be retained, these Secrets have no owner, so that the garbage collector leaves them alone.
  */
+import { formatBackupWriter, getBackupFolder } from "../../../api/kinds/backupFolder";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { resourceNames, parseInstanceOrdinal } from "../../../api/kinds/names";
 import type { DefaultedCluster } from "./cluster";
@@ -42,17 +43,20 @@ export function diffSecretOwners(
 }
 
 /**
- * Returns the annotations to update on `<c>-system`: the cluster ID, and whether there has ever been a
- * primary. "false" is written only at teardown (`final`). Without the annotation, the cluster is assumed to
- * hold data.
+ * Returns the annotations to update on `<c>-system`: the cluster ID, the backup folder, and whether there has
+ * ever been a primary. "false" is written only at teardown (`final`). Without that annotation, the cluster is
+ * assumed to hold data.
  */
 export function diffIdentityAnnotations(
-  { metadata: { annotations = {} } }: KubeObject,
+  { metadata: { annotations = {}, uid } }: KubeObject,
   {
+    cluster,
     clusterId,
     initialised,
     formerClusterIds = [],
   }: {
+    /** Absent at teardown, which may happen before a copy has been recognised. */
+    readonly cluster?: Pick<DefaultedCluster, "metadata">;
     readonly clusterId: string;
     readonly initialised: boolean;
     readonly formerClusterIds?: readonly string[];
@@ -65,11 +69,15 @@ export function diffIdentityAnnotations(
   const recorded = isSame ? annotations[ANNOTATION.initialised] : undefined;
   const value = initialised || recorded === "true" ? "true" : final ? "false" : (recorded ?? null);
   const stored = annotations[ANNOTATION.initialised] ?? null;
-  if (isSame && stored === value && knowsFormer) return undefined;
+  const writer =
+    cluster && uid !== undefined ? formatBackupWriter(uid, getBackupFolder(cluster, clusterId)) : undefined;
+  const knowsWriter = writer === undefined || annotations[ANNOTATION.backupWriter] === writer;
+  if (isSame && stored === value && knowsFormer && knowsWriter) return undefined;
   return {
     [ANNOTATION.clusterId]: clusterId,
     [ANNOTATION.initialised]: value,
     ...(!knowsFormer && { [ANNOTATION.formerClusterIds]: former }),
+    ...(!knowsWriter && { [ANNOTATION.backupWriter]: writer }),
   };
 }
 

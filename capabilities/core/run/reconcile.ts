@@ -16,6 +16,7 @@ import {
   findRecoveredIdentity,
   type ClusterIdentity,
 } from "../cluster/identity";
+import { buildCopyDetectedEvent } from "../cluster/identityFolder";
 import { describeForeignVolumes, belongsToAnotherCluster, type ClusterIds } from "../cluster/intent";
 import { readOptionFiles, withFileOptions, type LoadedFileOptions } from "../cluster/optionFiles";
 import { findRetainedVolumeConflict } from "../cluster/retainedVolumeConflict";
@@ -108,8 +109,7 @@ async function reconcileAcceptedCluster(
   const identity = await ensureClusterIdentity(kube, stored, byName);
   const requested = withFileOptions(toDefaultedCluster(identity.cluster), files);
   const { cluster, settings } = holdUncheckedUpgrade(requested, ports.settings);
-  if (identity.origin !== "known")
-    await recordKubeEvents(ports, cluster, [buildCreatedEvent(cluster, identity)], now());
+  await recordKubeEvents(ports, cluster, buildIdentityEvents(cluster, identity), now());
   const { initialised, clusterId, formerClusterIds } = identity;
   const ids = { clusterId, formerClusterIds };
   const ran = await runGuardedReconcilers({ ...ports, settings }, cluster, {
@@ -233,6 +233,14 @@ type EnsuredIdentity = Awaited<ReturnType<typeof ensureClusterIdentity>>;
 
 const isNewCluster = ({ origin, found }: EnsuredIdentity): boolean =>
   origin === "new" && found.volumes?.length === 0;
+
+function buildIdentityEvents(cluster: DefaultedCluster, identity: EnsuredIdentity): ClusterEvent[] {
+  const { folder, isNewCopy } = identity.backups;
+  return [
+    ...(identity.origin === "known" ? [] : [buildCreatedEvent(cluster, identity)]),
+    ...(isNewCopy && cluster.spec.backup?.stores?.length ? [buildCopyDetectedEvent(folder)] : []),
+  ];
+}
 
 function buildCreatedEvent(
   cluster: DefaultedCluster,

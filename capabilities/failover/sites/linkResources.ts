@@ -3,6 +3,7 @@
  * members reach it. Pure.
  */
 import type { V1Deployment, V1ResourceRequirements, V1Service } from "@kubernetes/client-node";
+import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import {
@@ -91,11 +92,13 @@ export function buildReplicationLinkSource(
 ): ReplicationLinkSource {
   const name = resourceNames.link(cluster.metadata.name);
   const { primary: source, clusterId, agents } = site;
+  // A remote source is known only by its ID. Following one of its copies instead could replicate a drill.
+  const folder = site.cluster ? getBackupFolder(site.cluster, clusterId) : clusterId;
   const key = cluster.spec.backup?.encryption && { key: `${BACKUP_POD_PATHS.key}/key` };
   return {
     config: {
       ...(source && { live: { source, account: SOURCE_CREDENTIALS_PATH, tls: SOURCE_CREDENTIALS_PATH } }),
-      ...(store && { archive: { store: buildStoreConfig(store.place), clusterId, ...key } }),
+      ...(store && { archive: { store: buildStoreConfig(store.place), clusterId: folder, ...key } }),
       agents,
     },
     volumes: [

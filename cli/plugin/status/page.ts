@@ -34,6 +34,7 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   version: true,
   image: true,
   clusterId: true,
+  backupFolder: true,
   quorum: true,
   formerClusterIds: true,
   members: true,

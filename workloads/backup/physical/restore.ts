@@ -7,19 +7,15 @@ import { mkdir, rm, statfs } from "node:fs/promises";
 import type { RestoreJobConfig, RestoredDataMarker } from "../../../api/wire/backups";
 import { formatGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { verifyManifestSignature, readBackupKey } from "../catalog/encryption";
-import { getClusterBackupFolder, describeMissingBackupParts } from "../catalog/layout";
+import { describeMissingBackupParts } from "../catalog/layout";
 import { findRestoreIncompatibility } from "../catalog/restorable";
 import { REPLAY_BATCH_BYTES, getReplayLogDirectory, replayBinlogs } from "../replay/replay";
 import { planBinlogReplay, type PlannedBinlogReplay } from "../replay/planReplay";
 import type { BackupJobDependencies } from "./backup";
 import { assertDataKeyMatches } from "./encryptionKeyCheck";
 import { downloadDataDirectory } from "./download";
-import {
-  findLatestPhysicalBackup,
-  listStoreObjects,
-  readBackupManifest,
-  type StoredPhysicalBackup,
-} from "./storedBackups";
+import { listStoreObjects, readBackupManifest, type StoredPhysicalBackup } from "./storedBackups";
+import { findBackupToRestore } from "./storedBackupsChoice";
 import { buildJobMysqldConfig, readMysqldBinaryVersion, type JobMysqldConfig } from "./mysqld";
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "./restoreMarker";
 import { inspectDataDirectory } from "./inspectData";
@@ -189,25 +185,10 @@ async function planRestore(
     const restorePlan = { ...base, way, gtids: formatGtidSet(gtids) };
     return { ...restorePlan, ...(restoredTo !== undefined && { restoredTo }) };
   }
-  const found = await findBackup(config, dependencies);
+  const found = await findBackupToRestore(store, config);
   const { path, manifest } = found;
   verifyManifestSignature(path, manifest, key);
   return { ...found, gtids: formatGtidSet(parseGtidSet(manifest.gtids)) };
-}
-
-async function findBackup(
-  config: RestoreJobConfig,
-  { store }: BackupJobDependencies,
-): Promise<StoredPhysicalBackup> {
-  const { path, clusterId } = config;
-  if (path === undefined || path === "") {
-    if (clusterId === undefined) throw new Error("a restore requires either a backup path or a cluster ID");
-    return findLatestPhysicalBackup(store, clusterId);
-  }
-  const manifest = await readBackupManifest(store, path);
-  if (manifest) return { path, manifest };
-  if (path === getClusterBackupFolder(path)) return findLatestPhysicalBackup(store, path);
-  throw new Error(`there is no backup at ${path}: it has no manifest`);
 }
 
 async function assertSuitable(

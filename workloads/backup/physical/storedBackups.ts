@@ -51,30 +51,30 @@ export async function readBackupManifest(
   return text === undefined ? undefined : parseBackupManifest(path, text);
 }
 
-/** Returns the paths of a cluster's physical and snapshot backups, oldest first. */
+/** Returns the paths of a folder's physical and snapshot backups, oldest first. */
 export async function listBaseBackupPaths(
   store: BackupObjectStore,
-  clusterId: string,
+  folder: string,
 ): Promise<readonly string[]> {
   const objects = await Promise.all(
-    BASE_BACKUP_FOLDERS.map((folder) => listStoreObjects(store, joinObjectKey(clusterId, folder))),
+    BASE_BACKUP_FOLDERS.map((kind) => listStoreObjects(store, joinObjectKey(folder, kind))),
   );
   return sortBackupPathsByAge(extractBackupPaths(objects.flat().map(({ key }) => key)));
 }
 
-/** @throws Error if the cluster has no physical backup */
+/** @throws Error if the folder has no physical backup */
 export async function findLatestPhysicalBackup(
   store: BackupObjectStore,
-  clusterId: string,
+  folder: string,
 ): Promise<StoredPhysicalBackup> {
   // Lists only the `base` folder, because the archive next to it has thousands of objects.
   const paths = extractBackupPaths(
-    (await listStoreObjects(store, joinObjectKey(clusterId, "base"))).map(({ key }) => key),
+    (await listStoreObjects(store, joinObjectKey(folder, "base"))).map(({ key }) => key),
   );
   const newest = paths.at(-1); // Names start with a timestamp.
   const manifest = newest === undefined ? undefined : await readBackupManifest(store, newest);
   if (newest === undefined || manifest === undefined)
-    throw new Error(`the store has no backup of cluster ${clusterId}`);
+    throw new Error(`the store has no backup of cluster ${folder}`);
   return { path: newest, manifest };
 }
 

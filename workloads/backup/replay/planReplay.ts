@@ -5,7 +5,7 @@ import { getErrorMessage } from "../../../lib/errorMessage";
 import { parseGtidSet } from "../../../api/mysql/gtid";
 import { compareSeries } from "../../../api/mysql/versions";
 import { verifyManifestSignature, BackupKeyError } from "../catalog/encryption";
-import { getClusterBackupFolder, isSingleBackupPath, describeMissingBackupParts } from "../catalog/layout";
+import { isSingleBackupPath, describeMissingBackupParts } from "../catalog/layout";
 import { InvalidManifestError } from "../catalog/manifest";
 import { openBaseForRestore, UnrestorableDifferentialError } from "../differential/base";
 import {
@@ -14,6 +14,7 @@ import {
   readBackupManifest,
   type StoredPhysicalBackup,
 } from "../physical/storedBackups";
+import { resolveHistoryFolder } from "../physical/storedBackupsChoice";
 import type { BackupObjectStore } from "../store/store";
 import {
   planPointInTimeRecovery,
@@ -53,7 +54,7 @@ export async function planBinlogReplay(
 ): Promise<PlannedBinlogReplay> {
   const { path = config.clusterId ?? "", to, skipGtids = "" } = config;
   if (path === "") throw new Error("a restore requires either a backup path or a cluster ID");
-  const folder = getClusterBackupFolder(path);
+  const folder = await resolveHistoryFolder(access.store, path);
   const archive = await waitForArchive(
     to?.time,
     () => openBinlogArchive(access.store, folder, access.key),

@@ -32,7 +32,7 @@ export interface StoredBinlogArchive extends ArchiveHistory {
   explain(piece: ArchiveSegment, error: unknown): Promise<Error>;
 }
 
-/** @param cluster the cluster's ID, which is its folder in the store */
+/** @param cluster the cluster's folder in the store (getBackupFolder) */
 export async function openBinlogArchive(
   store: BackupObjectStore,
   cluster: string,

@@ -1,4 +1,5 @@
 /** Builds a MySQLCluster's status from the reconcilers' observations. */
+import { getBackupFolder } from "../../../../api/kinds/backupFolder";
 import { LABEL } from "../../../../api/kinds/labels";
 import { INSTANCES_GROUP } from "../../../../api/kinds/members";
 import { resolveComponentImage } from "../../../../api/mysql/images";
@@ -37,6 +38,7 @@ export function buildClusterStatus(
   const input = withBlocker(given, cluster.metadata.name);
   const members = buildClusterMembers(cluster, observed.instances ?? []);
   const facts: ClusterStatusContext = { ...input, cluster, members };
+  const hasStore = (cluster.spec.backup?.stores ?? []).length > 0;
   const parts = reconcilers.map((reconciler) => reconciler.status?.(facts));
   return {
     ...mergeStatusParts(parts),
@@ -47,6 +49,7 @@ export function buildClusterStatus(
     image: resolveComponentImage("engine", cluster.spec, settings.images),
     clusterId,
     ...(formerClusterIds.length > 0 && { formerClusterIds }),
+    ...(hasStore && { backupFolder: getBackupFolder(cluster, clusterId) }),
     pending: listPendingChanges(facts),
   };
 }
