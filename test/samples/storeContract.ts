@@ -113,6 +113,14 @@ export function defineStoreContractTests(open: () => Promise<BackupObjectStore>,
     expect(await listStoredKeys(store, "p/x")).toEqual([]);
   });
 
+  test("a shallow listing has one entry for each matching folder", async () => {
+    for (const key of ["s/a/1", "s/a-1/log/1", "s/a-1/log/2", "s/a-2/1", "s/a-2/2", "s/a-3"])
+      await store.put(key, createTextStream(key));
+    const names: string[] = [];
+    for await (const { key } of store.list("s/a-", { shallow: true })) names.push(key.slice(0, 6));
+    expect(names.sort()).toEqual(["s/a-1/", "s/a-2/", "s/a-3"]);
+  });
+
   test.each([
     "2026-12-21T22:30:00Z",
     "a+b",
