@@ -2836,7 +2836,7 @@ spec:
                       {
                         type: boolean,
                         default: false,
-                        description: "If true, a backup is taken when the cluster is deleted. The cluster keeps serving until the backup succeeds.",
+                        description: "If true, a backup is taken when the cluster is deleted. The cluster keeps serving until the backup succeeds. The deletion then also waits without a time limit until the last commits are archived.",
                       }
                 paused:
                   type: boolean

@@ -40,6 +40,7 @@ export const EVENT_TYPE_BY_REASON = {
   Demoted: "Normal",
   ArchiveGap: "Warning",
   ArchiveWhole: "Normal",
+  ArchiveIncomplete: "Warning",
   LogsKept: "Warning",
   LogsReleased: "Normal",
   LogsGivenUp: "Warning",

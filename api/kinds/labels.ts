@@ -142,6 +142,8 @@ export const ANNOTATION = {
   approval: "porpoise.dev/approval",
   /** On a MySQLCluster that is being deleted: its final MySQLBackup, or "none" if no backup is possible. */
   finalBackup: "porpoise.dev/final-backup",
+  /** On a MySQLCluster that is being deleted: the stage of archiving its last commits, and when it began. */
+  finalArchive: "porpoise.dev/final-archive",
 } as const;
 
 /**
