@@ -112,6 +112,8 @@ async function restoreObjectsOnVolumes(drill: DrillContext): Promise<void> {
   expect(await waitForResult(namespace, "start")).toMatch(/^Succeeded/);
   expect(await waitForResult(namespace, "stop")).toMatch(/^Succeeded: .*not run again/);
   await drill.waitUntilHealthy();
+  const { uid = "", annotations } = (await readCluster(cluster))?.metadata ?? {};
+  expect(annotations?.["porpoise.dev/backup-writer"]).toBe(`${uid}/copy-${uid.slice(-8)}`);
   expect(await waitForPassword(namespace)).toBe(password);
   expect(await canLogIn(cluster, password)).toBe(true);
   await drill.waitUntilMonitored();

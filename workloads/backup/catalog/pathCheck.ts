@@ -15,7 +15,7 @@ export interface ManifestOrigin {
  * chose the path.
  */
 const BACKUP_PATH_PATTERN =
-  /(?:^|\/)([0-9a-f-]{36})\/(?:base|dump)\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-/;
+  /(?:^|\/)([0-9a-f-]{36})(?:-copy-\w+)?\/(?:base|dump)\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-/;
 /** A Job starts after its path is chosen, but node clocks may differ. */
 const MAX_CLOCK_SKEW_MS = 3_600_000;
 
