@@ -3332,8 +3332,8 @@ spec:
                       type: array
                       maxItems: 32
                       description: >-
-                        Clusters that this cluster may replicate from or clone, as long as their allowedNamespaces
-                        lists this namespace.
+                        Clusters that this cluster was approved to replicate from or clone. An approval that has been
+                        used ends permanently when the source stops listing this namespace, or is replaced.
                       items:
                         type: object
                         required: [action, cluster]
@@ -3350,6 +3350,36 @@ spec:
                             type: string
                             maxLength: 256
                             description: The user who could edit both clusters. Absent if the relationship predates release 0.4.0.
+                          approvedAt:
+                            type: string
+                            format: date-time
+                            description: Time of the approval. Absent if it was given by release 0.4.0 or earlier.
+                          clusterId:
+                            type: string
+                            maxLength: 64
+                            description: ID of the other cluster when the approval was first used. Absent until then.
+                          replaced:
+                            type: boolean
+                            description: The approval has ended, because an unrelated cluster has taken the other cluster's name.
+                          grants:
+                            type: array
+                            maxItems: 2
+                            description: Which of the two clusters have allowed the other's namespace under this approval.
+                            items:
+                              type: object
+                              required: [by]
+                              properties:
+                                by:
+                                  type: string
+                                  maxLength: 128
+                                  description: Namespace and name of the cluster that gives access to its data.
+                                listedSince:
+                                  type: string
+                                  maxLength: 64
+                                  description: When that cluster listed the namespace. Absent if it has always listed it, or the time is unknown.
+                                revoked:
+                                  type: boolean
+                                  description: That cluster has stopped listing the namespace, so access to it needs a new approval.
                 replicaOf:
                   type: object
                   description: State of replication from the source cluster.
