@@ -187,8 +187,9 @@ spec:
                   maxLength: 20
                   description: >-
                     Retention period, such as 30d. The object and its data are deleted this long after the backup
-                    completes, unless it is the cluster's last successful backup. never keeps the backup regardless of
-                    its schedule's retention. If unset, only the schedule's retention applies.
+                    completes, unless it is the last complete backup of the cluster's current data or of a former
+                    history. never keeps the backup regardless of its schedule's retention. If unset, only the
+                    schedule's retention applies.
                   x-kubernetes-validations:
                     - rule: self == 'never' || self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                       messageExpression: >-
@@ -260,5 +261,8 @@ spec:
                 failures: { type: integer, format: int32, description: "Number of failed attempts." }
                 retryAt: { type: string, format: date-time, description: "Time of the next attempt." }
                 startTime: { type: string, format: date-time, description: "Start time." }
+                dataTime: { type: string, format: date-time, description: "Approximate time of the data: when the copy of the instance was complete, or when the snapshot was requested. Verification and upload follow." }
+                timelineStart: { type: string, format: date-time, description: "Start of the archive's timeline that the backup belongs to. Absent for the first timeline." }
+                keptBecause: { type: string, maxLength: 1024, description: "Reason why the backup is kept although expires or its schedule's keep would delete it." }
                 endTime: { type: string, format: date-time, description: "Completion time." }
                 verified: { type: boolean, description: "Whether the backup was verified by starting mysqld on it." }

@@ -126,8 +126,8 @@ spec:
                   type: object
                   description: >-
                     Retention policy. A backup is kept if any field selects it; all others are deleted with their
-                    data. If unset, all backups are kept. The last successful backup and backups with expires: never
-                    are always kept.
+                    data. If unset, all backups are kept. The last successful backup, the last complete backup of each
+                    of the cluster's histories, and backups with expires: never are always kept.
                   x-kubernetes-validations:
                     # "for" is a CEL keyword, so Kubernetes 1.30 requires this escaped field name.
                     - rule: has(self.last) || has(self.__for__) || has(self.daily) || has(self.weekly) || has(self.monthly)
@@ -295,6 +295,13 @@ spec:
                 lastRun: { type: string, format: date-time, description: "Time at which the last backup started." }
                 nextRun: { type: string, format: date-time, description: "Time at which the next backup will start." }
                 lastSuccess: { type: string, format: date-time, description: "Time of the last successful backup." }
+                newHistory:
+                  type: object
+                  required: [history, backupTime]
+                  description: The latest backup that was created ahead of the schedule because the cluster started a new history.
+                  properties:
+                    history: { type: string, maxLength: 256, description: "Folder of the history in the store, followed by the start of its timeline unless that is the first." }
+                    backupTime: { type: string, format: date-time, description: "Time at which the backup was created." }
                 restoreTest:
                   type: object
                   description: State and results of the restore tests. Absent unless spec.restoreTest is enabled.

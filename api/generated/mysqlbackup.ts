@@ -111,6 +111,12 @@ export interface MySQLBackupStatus {
   readonly retryAt?: string;
   /** Start time. */
   readonly startTime?: string;
+  /** Approximate time of the data: when the copy of the instance was complete, or when the snapshot was requested. Verification and upload follow. */
+  readonly dataTime?: string;
+  /** Start of the archive's timeline that the backup belongs to. Absent for the first timeline. */
+  readonly timelineStart?: string;
+  /** Reason why the backup is kept although expires or its schedule's keep would delete it. */
+  readonly keptBecause?: string;
   /** Completion time. */
   readonly endTime?: string;
   /** Whether the backup was verified by starting mysqld on it. */

@@ -170,6 +170,7 @@ export interface MySQLBackupScheduleStatus {
   readonly nextRun?: string;
   /** Time of the last successful backup. */
   readonly lastSuccess?: string;
+  readonly newHistory?: { readonly history: string; readonly backupTime: string };
   /** State and results of the restore tests. Absent unless spec.restoreTest is enabled. */
   readonly restoreTest?: MySQLBackupScheduleStatusRestoreTest;
 }

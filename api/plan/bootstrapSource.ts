@@ -2,11 +2,18 @@
  * Describes the data that a new cluster is restored from (spec.bootstrap.restore), and finds any newer
  * backup. A manifest that is reapplied a year later restores a year-old backup, which the user needs to know.
  */
-import { coversAllDatabases, type MySQLBackup } from "../kinds/mysqlbackup";
+import { getPathFolder } from "../kinds/backupFolder";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
+import {
+  getBackupDataTime,
+  isBackupAvailable,
+  isCompleteBackup,
+  sortBackupsNewestFirst,
+  type BackupResourceView,
+} from "./recoverableBackups";
 
 export type BootstrapRestoreSpec = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["restore"]>;
-export type BackupResourceView = Pick<MySQLBackup, "metadata" | "spec" | "status">;
+export type { BackupResourceView };
 
 export interface RestoreSourceDescription {
   /** The data to restore, for example "backup nightly from 2026-11-21T02:35:00Z". */
@@ -29,8 +36,10 @@ export function describeRestoreSource({
   backups,
 }: RestoreSourceInput): RestoreSourceDescription {
   const chosen = backups.find((candidate) => matchesSource(candidate, restore));
-  const time = chosen?.status?.endTime ?? parseTimeFromPath(restore.path);
-  const newer = findNewestBackup(
+  const time =
+    (chosen && isBackupAvailable(chosen) ? getBackupDataTime(chosen) : undefined) ??
+    parseTimeFromPath(restore.path);
+  const [newer] = sortBackupsNewestFirst(
     backups.filter((candidate) => isNewerAlternative(candidate, { name, restore, chosen, time })),
   );
   return {
@@ -55,7 +64,8 @@ function describeBackup({ backup, path = "" }: BootstrapRestoreSpec, time: strin
   const of = time === undefined ? "" : ` from ${time}`;
   if (backup !== undefined) return `backup ${backup}${of}`;
   if (time !== undefined) return `a backup${of}`;
-  return path.includes("/") ? `the backup at ${path}` : `the most suitable backup of cluster ${path}`;
+  const folder = path.replace(/\/base$/, "");
+  return folder.includes("/") ? `the backup at ${path}` : `the most suitable backup of cluster ${folder}`;
 }
 
 function describeRecoveryTarget({ to }: BootstrapRestoreSpec): string {
@@ -77,23 +87,14 @@ function isNewerAlternative(
   candidate: BackupResourceView,
   { name, restore: { to }, chosen, time = "" }: SelectedBackup,
 ): boolean {
-  const { endTime = "", path } = candidate.status ?? {};
-  if (!isUsableFullBackup(candidate) || !(Date.parse(endTime) > Date.parse(to?.time ?? time))) return false;
+  const isNewer = Date.parse(getBackupDataTime(candidate) ?? "") > Date.parse(to?.time ?? time);
+  if (!isCompleteBackup(candidate) || !isNewer) return false;
   const isOwn = candidate.spec.cluster === name;
-  const isOfSource = chosen !== undefined && parseClusterId(path) === parseClusterId(chosen.status?.path);
+  const isOfSource = chosen !== undefined && getFolder(candidate) === getFolder(chosen);
   return isOfSource ? to === undefined || (isOwn && to.time !== undefined) : isOwn;
 }
 
-const isUsableFullBackup = (candidate: BackupResourceView): boolean =>
-  candidate.status?.phase === "Succeeded" &&
-  candidate.status.endTime !== undefined &&
-  coversAllDatabases(candidate) &&
-  candidate.metadata.deletionTimestamp === undefined;
+const getFolder = ({ status }: BackupResourceView): string => getPathFolder(status?.path ?? "");
 
-const parseClusterId = (path = ""): string => path.split("/")[0] ?? "";
-
-const findNewestBackup = (all: readonly BackupResourceView[]): BackupResourceView | undefined =>
-  [...all].sort((a, b) => Date.parse(b.status?.endTime ?? "") - Date.parse(a.status?.endTime ?? ""))[0];
-
-const formatNameAndTime = ({ metadata, status }: BackupResourceView): string =>
-  `${metadata.name} from ${status?.endTime ?? ""}`;
+const formatNameAndTime = (backup: BackupResourceView): string =>
+  `${backup.metadata.name} from ${getBackupDataTime(backup) ?? ""}`;

@@ -5,6 +5,7 @@
  * A history is a folder of a store plus a timeline. A cluster gets a new folder when it is re-created or
  * copied, or when its data is swapped. It starts a new timeline when its transactions fork (ADR 0044).
  */
+import { getPathFolder } from "../kinds/backupFolder";
 import type { BackupManifest, DumpManifest } from "../wire/backups";
 
 /** A successful backup, whether it is known from its MySQLBackup or from its manifest. */
@@ -32,12 +33,17 @@ export interface CurrentHistory {
   readonly folder: string;
   /** When each timeline after the first started, oldest first. */
   readonly timelineStarts?: readonly string[];
+  /**
+   * The last archived time of each earlier timeline. The archiver notices a fork only later, so the backups
+   * from between these times and the next start count as a history of their own.
+   */
+  readonly timelineEnds?: readonly string[];
+  /** The last archived time of the current timeline. A later backup may follow a fork that is not known yet. */
+  readonly archivedUntil?: string;
 }
 
 /** A time that is further ahead than this comes from a wrong clock. */
 export const MAX_CLOCK_SKEW_MS = 300_000;
-
-export const getPathFolder = (path: string): string => path.split("/")[0] ?? "";
 
 /** Releases up to 0.4.0 did not mark guests' backups. A manifest does not say whether a dump is partial. */
 export function describeManifest(path: string, manifest: BackupManifest | DumpManifest): RecoverableBackup {
@@ -61,10 +67,14 @@ export const isDatedInFuture = (backup: RecoverableBackup, now: Date): boolean =
 
 /** Returns when the backup's timeline started, or undefined for the first timeline. */
 export function findTimelineStart(backup: RecoverableBackup, current?: CurrentHistory): string | undefined {
-  const starts = current?.folder === getPathFolder(backup.path) ? (current.timelineStarts ?? []) : [];
-  const start = starts.filter((time) => Date.parse(time) <= Date.parse(backup.begunAt)).at(-1);
-  const { timelineStart: recorded } = backup;
-  return start === undefined || Date.parse(recorded ?? "") >= Date.parse(start) ? recorded : start;
+  const { timelineStarts = [], timelineEnds = [] } =
+    current?.folder === getPathFolder(backup.path) ? current : {};
+  const begunMs = Date.parse(backup.begunAt);
+  return [
+    ...(backup.timelineStart === undefined ? [] : [backup.timelineStart]),
+    ...timelineStarts.filter((time) => Date.parse(time) <= begunMs),
+    ...timelineEnds.filter((time) => Date.parse(time) < begunMs),
+  ].sort((a, b) => Date.parse(b) - Date.parse(a))[0];
 }
 
 /** Two backups have the same key if they belong to the same history. */
@@ -98,7 +108,7 @@ export function selectLastBackups<B extends RecoverableBackup>(
   return new Set(
     [...histories.values()]
       .flatMap((all) => [all.filter(isDurable), all.filter(({ isGuest }) => isGuest !== true), all])
-      .flatMap((newestFirst) => selectPossiblyNewest(newestFirst, now)),
+      .flatMap((newestFirst) => selectPossiblyNewest(newestFirst, now, current)),
   );
 }
 
@@ -106,10 +116,19 @@ export function selectLastBackups<B extends RecoverableBackup>(
  * A backup that a wrong clock has dated ahead must not displace the others, even after that date has passed.
  * The order of the requests reveals it, because one clock dates them all.
  */
-function selectPossiblyNewest<B extends RecoverableBackup>(newestFirst: readonly B[], now: Date): B[] {
+function selectPossiblyNewest<B extends RecoverableBackup>(
+  newestFirst: readonly B[],
+  now: Date,
+  current?: CurrentHistory,
+): B[] {
   const past = newestFirst.filter((backup) => !isDatedInFuture(backup, now));
   const getRequestMs = (backup: B): number =>
     Math.min(getDataTimeMs(backup), Date.parse(backup.requestedAt ?? "") || Infinity);
   const byRequest = [...newestFirst].sort((a, b) => getRequestMs(b) - getRequestMs(a));
-  return [newestFirst, past, byRequest].flatMap((sorted) => sorted.slice(0, 1));
+  const archived = newestFirst.filter(
+    ({ path, begunAt }) =>
+      getPathFolder(path) === current?.folder &&
+      Date.parse(begunAt) <= Date.parse(current.archivedUntil ?? ""),
+  );
+  return [newestFirst, past, byRequest, archived].flatMap((sorted) => sorted.slice(0, 1));
 }

@@ -1,5 +1,6 @@
 /** Decides which backups have expired under a schedule's retention policy. */
 import type { BackupRetentionPolicy } from "../wire/backups";
+import { MAX_CLOCK_SKEW_MS } from "./recoverable";
 
 /** A backup that succeeded. */
 export interface RetentionCandidate {
@@ -40,7 +41,7 @@ function selectNewestPerPeriod(
 /**
  * Returns the backups that may be deleted. A backup is kept if it is pinned, among the newest `last`, younger
  * than `forMs`, or the newest of a retained day, week or month. The newest backup is always kept, because it
- * may be the only good one for a long time.
+ * may be the only good one for a long time. A backup that is dated in the future is kept, and is not counted.
  */
 export function selectExpiredBackups(
   backups: readonly RetentionCandidate[],
@@ -49,9 +50,9 @@ export function selectExpiredBackups(
 ): ExpiredBackups {
   if (Object.values(rules).every((rule) => rule === undefined)) return { backups: [] };
   const { last, forMs } = rules;
-  const newestFirst = [...backups].sort(
-    (a, b) => b.begunAt.getTime() - a.begunAt.getTime() || (a.path < b.path ? 1 : -1),
-  );
+  const newestFirst = backups
+    .filter(({ begunAt }) => begunAt.getTime() <= now.getTime() + MAX_CLOCK_SKEW_MS)
+    .sort((a, b) => b.begunAt.getTime() - a.begunAt.getTime() || (a.path < b.path ? 1 : -1));
   const periods = (["daily", "weekly", "monthly"] as const).flatMap((each) =>
     selectNewestPerPeriod(newestFirst, PERIODS[each], rules[each] ?? 0),
   );

@@ -166,15 +166,15 @@ export interface DumpManifest extends Omit<BackupManifest, "format"> {
 /** Each backup method has its own folder, so that the formats cannot be confused. */
 export const BACKUP_FOLDERS = { clone: "base", dump: "dump", snapshot: "snapshot" } as const;
 
-/** Returns the path below the store's prefix: `<clusterId>/base/<yyyymmddThhmmssZ>-<UID prefix>`. */
+/** Returns the path below the store's prefix: `<folder>/base/<yyyymmddThhmmssZ>-<UID prefix>`. */
 export function buildBackupPath(
-  clusterId: string,
+  folder: string,
   begunAt: Date,
   uid: string,
   method: keyof typeof BACKUP_FOLDERS = "clone",
 ): string {
   const time = begunAt.toISOString().replace(/[-:]|\.\d+/g, "");
-  return `${clusterId}/${BACKUP_FOLDERS[method]}/${time}-${uid.slice(0, 8)}`;
+  return `${folder}/${BACKUP_FOLDERS[method]}/${time}-${uid.slice(0, 8)}`;
 }
 
 // Job configuration, passed as a JSON file

@@ -35,7 +35,8 @@ export const backupCapability: CapabilityDefinition = {
     const book = new BackupHistoryCache();
     const archives = new ArchiveProgressCache();
     const restoreTests = new RestoreTestController({ kube, log, now }, settings);
-    const isNeededByArchive = createRequiredBackupCheck(archives, clusters.getCached, now);
+    const monotonicNow = () => new Date(performance.now());
+    const isNeededByArchive = createRequiredBackupCheck(archives, clusters.getCached, monotonicNow);
     const isNeeded = (backup: MySQLBackup) => isNeededByArchive(backup) || restoreTests.isUnderTest(backup);
     const backups = {
       open: createOpenBackupIndex(clusters.allowsNamespace),

@@ -1,11 +1,6 @@
 /** Admission rules for MySQLBackup. */
 import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
-import {
-  coversAllDatabases,
-  dependsOnBackup,
-  describeDifferentials,
-  type MySQLBackup,
-} from "../../api/kinds/mysqlbackup";
+import { dependsOnBackup, describeDifferentials, type MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { createAdvice, createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";
 import {
@@ -25,6 +20,7 @@ import {
   type ReferencedClusterFacts,
   type RelatedResources,
 } from "../common/cluster";
+import { isCompleteBackup } from "../../api/plan/recoverableBackups";
 import { isRecreatedBackup } from "../../api/wire/recordAnnotation";
 
 /** Messages are shown in this order. */
@@ -80,7 +76,7 @@ export function describeBackupDeletion(
       createAdvice([], `${metadata.name} is the base of ${describeDifferentials(dependants)}.`),
       createPlanEntry([], `delete, once no differential backup needs it: ${metadata.name} and its data`),
     ];
-  const isLast = isRestorable(backup) && siblings.isComplete && !siblings.found.some(isRestorable);
+  const isLast = isCompleteBackup(backup) && siblings.isComplete && !siblings.found.some(isCompleteBackup);
   const last = `${metadata.name} is the last backup of ${formatClusterRef(backup)}. After this deletion, the cluster cannot be restored.`;
   return [
     ...(isLast ? [createAdvice([], last)] : []),
@@ -97,12 +93,6 @@ function warnRetainedBase({ status }: MySQLBackup): ValidationProblem[] {
     ),
   ];
 }
-
-/** Returns true for a successful backup of all databases that is not being deleted. */
-const isRestorable = (backup: MySQLBackup): boolean =>
-  backup.status?.phase === "Succeeded" &&
-  backup.metadata.deletionTimestamp === undefined &&
-  coversAllDatabases(backup);
 
 export const backupAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLBackup, BackupAdmissionFacts>({

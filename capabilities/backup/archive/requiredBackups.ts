@@ -1,7 +1,9 @@
 /** Identifies the base backups that a cluster's archive depends on. */
 import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
+import { getPathFolder } from "../../../api/kinds/backupFolder";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { getCurrentHistory } from "../../../api/plan/recoverableBackups";
 import { hasEverHadPrimary } from "../../core/cluster/cluster";
 import { getRecordClusterKey } from "../../core/records/openRecords";
 import type { ArchiveProgressCache } from "./progressCache";
@@ -12,35 +14,41 @@ import type { ArchiveProgressCache } from "./progressCache";
  */
 type ClusterLookup = (key: string) => MySQLCluster | null | undefined;
 
-/** A cluster that was deleted by mistake needs its recovery window most. This is the window's default length. */
-const DELETED_CLUSTER_GRACE_MS = 7 * 86_400_000;
+/**
+ * A cluster that was deleted or restored by mistake needs its recovery window most, even if a successor has
+ * taken its name. This is the window's default length.
+ */
+const FORMER_FOLDER_GRACE_MS = 7 * 86_400_000;
 
 /**
  * Returns a check for whether the archive needs a backup. While that is unknown every backup is kept, because
- * deletion is irreversible.
+ * deletion is irreversible. `now` only measures the grace period, so it should be a monotonic clock.
  */
 export function createRequiredBackupCheck(
   book: ArchiveProgressCache,
   clusterOf: ClusterLookup,
   now: () => Date,
 ) {
-  const missingSinceMs = new Map<string, number>();
+  const unusedSinceMs = new Map<string, number>();
   return (backup: MySQLBackup): boolean => {
     if (backup.status?.phase !== "Succeeded") return false;
+    const { path = "", endTime = "" } = backup.status;
     const key = getRecordClusterKey(backup);
     const cluster = clusterOf(key);
-    if (cluster === null) {
-      const sinceMs = missingSinceMs.get(key) ?? now().getTime();
-      missingSinceMs.set(key, sinceMs);
-      return now().getTime() - sinceMs < DELETED_CLUSTER_GRACE_MS;
+    if (cluster === undefined) return true;
+    const current = cluster && getCurrentHistory(cluster);
+    if (current === undefined) return true;
+    // A successor with the same name may be restoring this backup.
+    if (cluster?.spec.bootstrap?.restore && !hasEverHadPrimary(cluster)) return true;
+    const folder = getPathFolder(path);
+    const folderKey = `${key}/${folder}`;
+    if (cluster === null || current?.folder !== folder) {
+      const sinceMs = unusedSinceMs.get(folderKey) ?? now().getTime();
+      unusedSinceMs.set(folderKey, sinceMs);
+      return now().getTime() - sinceMs < FORMER_FOLDER_GRACE_MS;
     }
-    if (cluster) {
-      missingSinceMs.delete(key);
-      // A successor with the same name may be restoring this backup.
-      if (cluster.spec.bootstrap?.restore && !hasEverHadPrimary(cluster)) return true;
-      if (resolveArchiveSettings(cluster.spec) === undefined) return false;
-    }
-    const { path = "", endTime = "" } = backup.status;
+    unusedSinceMs.delete(folderKey);
+    if (resolveArchiveSettings(cluster.spec) === undefined) return false;
     return book.needsBackup(key, path, Date.parse(endTime)) ?? true;
   };
 }

@@ -6,8 +6,13 @@ import {
   type ClusterStoreEntry,
   type StoreLocationSpec,
 } from "../../../api/kinds/storeLocation";
+import { isDatedInFuture, isInCurrentHistory, type CurrentHistory } from "../../../api/plan/recoverable";
+import {
+  describeBackupResource,
+  isBackupAvailable,
+  sortBackupsNewestFirst,
+} from "../../../api/plan/recoverableBackups";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
-import { isPathUnderClusterId } from "./dataSwap";
 
 const DEFAULT_FULL_EVERY = "7d";
 /** Without this tolerance, a run that starts a second earlier than last week's would add a day to the cycle. */
@@ -20,7 +25,7 @@ export interface BaseChoice {
 }
 
 export interface BaseCriteria {
-  readonly clusterId: string;
+  readonly history: CurrentHistory;
   readonly store: ClusterStoreEntry;
   /** The store's location, after a reference to a MySQLBackupStore has been resolved. */
   readonly place: StoreLocationSpec;
@@ -33,9 +38,7 @@ export function chooseBase(
   siblings: readonly MySQLBackup[],
   criteria: BaseCriteria,
 ): BaseChoice {
-  const newestFirst = siblings
-    .filter((one) => isUsable(one, criteria))
-    .sort((a, b) => getStartMs(b) - getStartMs(a));
+  const newestFirst = sortBackupsNewestFirst(siblings.filter((one) => isUsable(one, criteria)));
   const base = newestFirst.find(({ status }) => status?.type === "full");
   if (!base)
     return {
@@ -56,12 +59,13 @@ export function chooseBase(
 }
 
 /** Compares locations, because a store can be renamed, or moved under the same name. */
-function isUsable(backup: MySQLBackup, { clusterId, store, place }: BaseCriteria): boolean {
-  const { phase, path = "", location } = backup.status ?? {};
+function isUsable(backup: MySQLBackup, { history, store, place, now }: BaseCriteria): boolean {
+  const { path = "", location } = backup.status ?? {};
+  const described = describeBackupResource(backup);
   return (
-    phase === "Succeeded" &&
-    backup.metadata.deletionTimestamp === undefined &&
-    isPathUnderClusterId(path, clusterId) &&
+    isBackupAvailable(backup) &&
+    isInCurrentHistory(described, history) &&
+    !isDatedInFuture(described, now) &&
     location === formatStoreUrl(place, path) &&
     identifyService(getRecordedBackupStore(backup)) === identifyService(store)
   );

@@ -155,7 +155,7 @@ test("counts all of a cluster's backups until its cluster ID is known", () => {
   book.update(backup("old", "a/base/1"));
   const good = () => book.summarise("retail/shop", () => true).good?.name;
   expect(good()).toBe("old");
-  book.setClusterId("retail/shop", "b");
+  book.setHistory("retail/shop", { folder: "b" });
   expect(good()).toBeUndefined();
 });
 

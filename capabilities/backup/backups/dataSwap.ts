@@ -2,6 +2,7 @@
  * An in-place restore or a recovery from quorum loss swaps a cluster's data. The cluster then has a new ID,
  * under which its backups are stored. A copy that spans the swap belongs to neither ID. Pure.
  */
+import { getPathFolder } from "../../../api/kinds/backupFolder";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
@@ -10,12 +11,14 @@ import type { ObservedClusterState } from "../../core/run/observed";
 export interface CurrentClusterIdentity {
   /** The ID recorded on the cluster. */
   readonly clusterId: string;
+  /** The folder of the stores that the cluster writes to. */
+  readonly folder: string;
   readonly exchange?: ObservedClusterState["exchange"];
 }
 
 /** Returns what a backup must wait for so that the data it copies matches the recorded cluster ID. */
 export function findDataSwapWait(
-  { clusterId, exchange }: CurrentClusterIdentity,
+  { clusterId, exchange }: Omit<CurrentClusterIdentity, "folder">,
   instances: readonly ObservedInstance[],
 ): string | undefined {
   if (exchange?.closed) return `MySQLRestore ${exchange.name} to finish swapping the data`;
@@ -26,9 +29,6 @@ export function findDataSwapWait(
   return other && `the new cluster ID of primary ${other.name} to be recorded`;
 }
 
-export const isPathUnderClusterId = (path: string, clusterId: string): boolean =>
-  path.startsWith(`${clusterId}/`);
-
 /** Returns the failure message if a data swap interrupted the copy. */
 export function describeDataSwapInterruption(
   { status = {} }: MySQLBackup,
@@ -37,8 +37,8 @@ export function describeDataSwapInterruption(
   const { path = "", progress } = status;
   const isCopied = ["checking", "storing"].includes(progress?.step ?? "");
   if (!present || isCopied) return undefined;
-  const { clusterId, exchange } = present;
-  if (!exchange?.closed && isPathUnderClusterId(path, clusterId)) return undefined;
+  const { folder, exchange } = present;
+  if (!exchange?.closed && getPathFolder(path) === folder) return undefined;
   return exchange
     ? `MySQLRestore ${exchange.name} replaced the cluster's data during the backup.`
     : "The cluster's data was replaced during the backup.";

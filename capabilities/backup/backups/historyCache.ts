@@ -2,8 +2,7 @@
  * Caches each cluster's finished backups and what its schedules expect, so that an idle cluster is evaluated
  * without API requests. The watch and every sweep update the cache.
  *
- * A cluster gets a new ID when it is recreated under the same name or its data is swapped. Backups with an
- * earlier ID do not contain its current data.
+ * Backups of a former history do not contain the cluster's current data (api/plan/recoverable.ts).
  */
 import {
   coversAllDatabases,
@@ -14,6 +13,12 @@ import {
 } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { compareSeries } from "../../../api/mysql/versions";
+import {
+  isInCurrentHistory,
+  type CurrentHistory,
+  type RecoverableBackup,
+} from "../../../api/plan/recoverable";
+import { describeBackupResource } from "../../../api/plan/recoverableBackups";
 import { getRecordClusterKey, type NamespacePredicate } from "../../core/records/openRecords";
 import { createAllowedNamespaceCheck } from "../../core/records/store";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
@@ -32,13 +37,18 @@ export interface ScheduledBackupExpectation {
   readonly sinceMs: number;
 }
 
+interface CachedBackup extends FinishedBackup {
+  /** Absent if the backup never started. */
+  readonly origin?: RecoverableBackup;
+}
+
 export class BackupHistoryCache {
   /** Keyed by cluster, then by the MySQLBackup's "namespace/name". */
-  private readonly ended = new Map<string, Map<string, FinishedBackup>>();
+  private readonly ended = new Map<string, Map<string, CachedBackup>>();
   /** Keyed by cluster. */
   private expectations: ReadonlyMap<string, readonly ScheduledBackupExpectation[]> = new Map();
-  /** Each cluster's ID as of its latest reconcile. */
-  private readonly clusterIds = new Map<string, string>();
+  /** Each cluster's history as of its latest reconcile. */
+  private readonly histories = new Map<string, CurrentHistory | undefined>();
   /** The MySQL version of each cluster's primary as of its latest reconcile. */
   private readonly versions = new Map<string, string>();
   /**
@@ -70,7 +80,7 @@ export class BackupHistoryCache {
     if (basePath !== undefined) this.requiredBases.add(`${metadata.namespace}/${basePath}`);
     const key = `${metadata.namespace}/${metadata.name}`;
     const cluster = getRecordClusterKey(backup);
-    const all = this.ended.get(cluster) ?? new Map<string, FinishedBackup>();
+    const all = this.ended.get(cluster) ?? new Map<string, CachedBackup>();
     const endedMs = Date.parse(status.endTime ?? "");
     const isOver = status.phase === "Succeeded" || status.phase === "Failed";
     const counts = metadata.deletionTimestamp === undefined && isOver && coversAllDatabases(backup);
@@ -86,7 +96,7 @@ export class BackupHistoryCache {
         sizeBytes: getBackupSizeBytes(backup),
         isDifferential: status.base !== undefined,
         isBaseMissing: isBaseMissing(backup),
-        ...parseClusterId(status.path),
+        ...getOrigin(backup),
         ...getFailure(backup),
       });
     if (all.size === 0) this.ended.delete(cluster);
@@ -111,9 +121,9 @@ export class BackupHistoryCache {
     this.expectations = byCluster;
   }
 
-  /** Records the cluster's current ID. From then on, only backups with that ID count. */
-  setClusterId(cluster: string, clusterId: string): void {
-    this.clusterIds.set(cluster, clusterId);
+  /** From then on, only backups of this history count. */
+  setHistory(cluster: string, history: CurrentHistory | undefined): void {
+    this.histories.set(cluster, history);
   }
 
   /** A backup of a newer series does not count, because the upgrade has been or may be rolled back. */
@@ -130,12 +140,12 @@ export class BackupHistoryCache {
     isAdmitted: NamespacePredicate,
     stores: readonly string[] = [],
   ): BackupHistorySummary {
-    const present = this.clusterIds.get(cluster);
+    const present = this.histories.get(cluster);
     const all = [...(this.ended.get(cluster)?.values() ?? [])].filter(({ key }) =>
       isAdmitted(key.split("/")[0] ?? ""),
     );
-    const isOwn = ({ clusterId }: FinishedBackup): boolean =>
-      present === undefined || clusterId === undefined || clusterId === present;
+    const isOwn = ({ origin }: CachedBackup): boolean =>
+      present === undefined || origin === undefined || isInCurrentHistory(origin, present);
     const own = all.filter(isOwn);
     const newest = (found: readonly FinishedBackup[]): FinishedBackup | undefined =>
       found.reduce<FinishedBackup | undefined>((a, b) => (a && a.endedMs >= b.endedMs ? a : b), undefined);
@@ -204,10 +214,9 @@ function unresolvedFailures(
   );
 }
 
-/** A backup's path starts with the cluster ID (see api/wire/backups.ts). */
-function parseClusterId(path: string | undefined): Pick<FinishedBackup, "clusterId"> {
-  const [clusterId] = path?.split("/") ?? [];
-  return clusterId === undefined ? {} : { clusterId };
+function getOrigin(backup: MySQLBackup): Pick<CachedBackup, "origin"> {
+  const { path, begunAt } = describeBackupResource(backup);
+  return path === "" ? {} : { origin: { path, begunAt } };
 }
 
 function getFailure({ status }: MySQLBackup): { readonly failure?: string } {

@@ -16,7 +16,7 @@ import type { ObjectControllerDependencies } from "../../core/records/objectCont
 import { buildStoreOnlyJob } from "../jobs/jobs";
 import { ensureJob } from "../jobs/launch";
 import { resolveBackupStore } from "../jobs/stores";
-import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
+import { getVolumeSnapshotRef, VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
 import { withCurrentProxy } from "../../../api/kinds/storeLocation";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 import type { BackupHistoryCache } from "./historyCache";
@@ -96,7 +96,14 @@ export class LostSnapshotDetector {
     const { kube, now } = this.ports;
     const backup = await kube.get<Backup>(toObjectRef({ apiVersion, kind, metadata }));
     if (backup?.status?.phase !== "Succeeded") return;
-    const message = `VolumeSnapshot ${backup.status.snapshot ?? ""} was deleted, so this backup can no longer be restored.`;
+    const { snapshot = "" } = backup.status;
+    // The list omits a snapshot whose labels have changed, and any namespace that denies access.
+    const isGone = await kube.get(getVolumeSnapshotRef(getClusterNamespace(backup), snapshot)).then(
+      (found) => found === undefined,
+      () => false,
+    );
+    if (!isGone) return;
+    const message = `VolumeSnapshot ${snapshot} was deleted, so this backup can no longer be restored.`;
     const status = buildFailedBackupStatus(backup, { why: "Error", message }, now());
     const patch = computeMergePatch(backup.status, status);
     if (patch) await kube.patchStatus(toObjectRef(backup), patch, backup.metadata.resourceVersion);

@@ -2,8 +2,10 @@
  * Runs a cluster's MySQLBackups one at a time, as part of the cluster's reconcile, which knows the state of
  * the members. A restarted controller finds its Jobs by name.
  */
+import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { getCurrentHistory } from "../../../api/plan/recoverableBackups";
 import { isStopRequested } from "../../core/cluster/cluster";
 import {
   getRecordStoreFromContext,
@@ -28,7 +30,7 @@ export async function reconcileBackups(
   const final = await reconcileFinalBackup({ kube, log, now }, cluster);
   const store = getRecordStoreFromContext(context, known.open);
   const active = store && (await processQueue({ context, store, known }));
-  known.book.setClusterId(key, clusterId);
+  known.book.setHistory(key, getCurrentHistory(cluster, clusterId));
   known.book.setVersion(key, cluster.status?.version);
   const summary = known.book.summariseCluster(cluster);
   const noSnapshots = known.book.getSnapshotLimitation(key) ?? cluster.status?.backup?.noSnapshots;
@@ -70,7 +72,7 @@ function buildMonitorContext({ context, store, known }: QueueContext): BackupMon
     cluster,
     settings,
     book: known.book,
-    present: { clusterId, ...(exchange && { exchange }) },
+    present: { clusterId, folder: getBackupFolder(cluster, clusterId), ...(exchange && { exchange }) },
     ...(instances && { instances }),
   };
 }

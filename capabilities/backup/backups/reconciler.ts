@@ -9,6 +9,7 @@ import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
 import { getBackupJobRef } from "./start";
 import { buildFinalBackupConditions, reconcileFinalBackup } from "./finalBackup";
 import { monitorBackup, rejectBackup } from "./monitor";
+import { buildTimelineStatus } from "./newHistory";
 import { BACKUP_RECORD_KIND, BACKUP_PERMISSIONS, type BackupReconcilerDependencies } from "./kind";
 import { removeJob } from "../jobs/launch";
 import { BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
@@ -43,12 +44,15 @@ export const createBackupReconciler = (known: BackupReconcilerDependencies): Rec
   reconcile: (context) => reconcileBackups(context, known),
   conditions: (facts) => [...buildRecoverableCondition(facts), ...buildFinalBackupConditions(facts)],
   status: ({ observed, cluster, clusterId }) => {
-    const endedMs = observed.backups?.summary?.good?.endedMs;
-    // The stored time does not apply after a data swap.
-    const before = cluster.status?.clusterId === clusterId ? cluster.status?.backup?.last : undefined;
-    const last = endedMs === undefined ? before : formatRfc3339(new Date(endedMs));
-    const { noSnapshots } = observed.backups ?? {};
-    return { backup: { ...(last !== undefined && { last }), ...(noSnapshots && { noSnapshots }) } };
+    const { summary, noSnapshots } = observed.backups ?? {};
+    // The stored times do not apply after a data swap.
+    const before = cluster.status?.clusterId === clusterId ? cluster.status?.backup : undefined;
+    const previous = summary?.former ? undefined : before?.last;
+    const last = summary?.good ? formatRfc3339(new Date(summary.good.endedMs)) : previous;
+    const timelines = buildTimelineStatus(before, observed.archive?.state);
+    return {
+      backup: { ...(last !== undefined && { last }), ...(noSnapshots && { noSnapshots }), ...timelines },
+    };
   },
   comeAgainMs: (_, { backups: found }) =>
     found?.active === undefined && found?.final === undefined ? undefined : PROGRESS_INTERVAL_MS,

@@ -37,6 +37,8 @@ export function buildRecoverableCondition({
     const before = status?.conditions?.find(({ type }) => type === "Recoverable");
     return [{ ...(before ? (before as ConditionFinding) : UNKNOWN) }];
   }
+  // The archive's own finding explains a fork.
+  if (!summary.good && !summary.failed && observed.archive?.state?.gap?.fork) return [];
   return [evaluateHistory(summary, metadata.name)];
 }
 

@@ -13,11 +13,13 @@ import { isBaseMissing, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/
 import type { MySQLBackupSchedule, MySQLBackupScheduleStatus } from "../../../api/kinds/mysqlbackupschedule";
 import { API_VERSION } from "../../../api/kinds/names";
 import { selectExpiredBackups } from "../../../api/plan/retention";
+import { getBackupDataTime, isBackupAvailable } from "../../../api/plan/recoverableBackups";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { CronSchedule } from "../../../api/kinds/cronSchedule";
+import { getRecordClusterKey } from "../../core/records/openRecords";
 import type { RequiredBackupCheck } from "./kind";
+import { mayBackUpNewHistory } from "./newHistory";
 import { isBackupInProgress, isBackupFinished, isBackupPinned } from "./status";
-import { isRecreatedBackup } from "../../../api/wire/recordAnnotation";
 
 /** A run that cannot start within this time is skipped. */
 const DEFAULT_START_DEADLINE = "2m";
@@ -34,40 +36,62 @@ export interface BackupScheduleDecision {
   readonly events: readonly ClusterEvent[];
 }
 
+interface ScheduleCircumstances {
+  readonly clock: CronSchedule;
+  readonly now: Date;
+  readonly isNeeded?: RequiredBackupCheck;
+  /** The result of `findHistoryWithoutBackup`. */
+  readonly newHistory?: string;
+}
+
 /** `backups` are the backups that the schedule created. */
 export function decideBackupSchedule(
   schedule: MySQLBackupSchedule,
   backups: readonly MySQLBackup[],
-  {
-    clock,
-    now,
-    isNeeded,
-  }: { readonly clock: CronSchedule; readonly now: Date; readonly isNeeded?: RequiredBackupCheck },
+  { clock, now, isNeeded, newHistory }: ScheduleCircumstances,
 ): BackupScheduleDecision {
   const due = findDueRun(schedule, clock, now);
-  const run = due && decideRun(schedule, backups, { due, now });
-  const remove = selectBackupsToPrune(schedule, backups, now, isNeeded);
+  const run = due ? decideRun(schedule, backups, { due, now }) : {};
+  const extra = run.make ? undefined : decideNewHistoryRun(schedule, backups, newHistory, now);
+  const make = run.make ?? extra?.make;
   const next = schedule.spec.suspend === true ? undefined : clock.next(now);
-  const expiry = remove
+  const status = buildScheduleStatus(schedule, {
+    own: backups,
+    next,
+    now,
+    ...(run.make && { lastRun: due }),
+    ...(run.event && { leftOut: ` ${run.event.message}` }),
+  });
+  return {
+    remove: selectBackupsToPrune(schedule, backups, now, isNeeded),
+    ...(make && { make }),
+    status: { ...status, ...extra?.status },
+    events: [run.event, extra?.event].filter((event) => event !== undefined),
+  };
+}
+
+export function describeExpiry(deleted: readonly MySQLBackup[]): readonly ClusterEvent[] {
+  const names = deleted
     .filter(({ status }) => status?.phase === "Succeeded")
     .map(({ metadata }) => metadata.name);
-  return {
-    remove,
-    ...(run?.make && { make: run.make }),
-    status: buildScheduleStatus(schedule, {
-      own: backups,
-      next,
-      now,
-      ...(run?.make && { lastRun: due }),
-      ...(run?.event && { leftOut: ` ${run.event.message}` }),
-    }),
-    events: [
-      ...(run?.event ? [run.event] : []),
-      ...(expiry.length > 0
-        ? [{ reason: "Expired", message: `Deleting expired backups: ${expiry.join(", ")}.` } as const]
-        : []),
-    ],
-  };
+  if (names.length === 0) return [];
+  return [{ reason: "Expired", message: `Deleting expired backups: ${names.join(", ")}.` }];
+}
+
+/** Waits while the schedule has an unfinished backup, or one from this minute, whose name would be the same. */
+function decideNewHistoryRun(
+  schedule: MySQLBackupSchedule,
+  backups: readonly MySQLBackup[],
+  history: string | undefined,
+  now: Date,
+) {
+  if (history === undefined || !mayBackUpNewHistory(schedule, history, now)) return undefined;
+  const make = buildScheduledBackup(schedule, now);
+  const { name } = make.metadata;
+  if (backups.some((one) => !isBackupFinished(one) || one.metadata.name === name)) return undefined;
+  const message = `Creating backup ${name} ahead of the schedule, because cluster ${schedule.spec.cluster} has started a new history that has no such backup.`;
+  const event: ClusterEvent = { reason: "Started", message };
+  return { make, event, status: { newHistory: { history, backupTime: formatRfc3339(now) } } };
 }
 
 /** Returns only the latest due run, so that a long outage does not cause a burst of backups. */
@@ -132,24 +156,27 @@ export function buildScheduledBackup({ metadata, spec }: MySQLBackupSchedule, du
 }
 
 /**
- * Applies `spec.keep`, which never expires the last successful backup or one that the archive needs. Also
+ * Applies `spec.keep`, which never expires the newest successful backup or one that `isNeeded` protects. Also
  * selects all but the newest few failed backups, except those whose base is missing and may yet be put back.
+ * An earlier schedule of the same name may have backed up another cluster, whose backups are left alone.
  */
 export function selectBackupsToPrune(
-  { spec }: Pick<MySQLBackupSchedule, "spec">,
+  schedule: MySQLBackupSchedule,
   backups: readonly MySQLBackup[],
   now: Date,
   isNeeded: RequiredBackupCheck = () => false,
 ): readonly MySQLBackup[] {
   const present = backups.filter(
-    (one) => one.metadata.deletionTimestamp === undefined && !isRecreatedBackup(one),
+    (one) =>
+      one.metadata.deletionTimestamp === undefined &&
+      getRecordClusterKey(one) === getRecordClusterKey(schedule),
   );
-  const good = present.filter(({ status }) => status?.phase === "Succeeded");
-  const { for: age, ...rules } = spec.keep ?? {};
+  const good = present.filter(isBackupAvailable);
+  const { for: age, ...rules } = schedule.spec.keep ?? {};
   const keep: BackupRetentionPolicy = { ...rules, ...(age !== undefined && { forMs: parseDurationMs(age) }) };
   const known = good.map((one) => ({
     path: one.metadata.name,
-    begunAt: new Date(getStartTimeMs(one)),
+    begunAt: new Date(Date.parse(getBackupDataTime(one) ?? "") || getStartTimeMs(one)),
     pinned: isBackupPinned(one),
   }));
   const gone = new Set(selectExpiredBackups(known, keep, now).backups);

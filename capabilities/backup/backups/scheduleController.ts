@@ -17,17 +17,20 @@ import { isDefinitiveApiRejection } from "../../../lib/kube/errors";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
-import type { KubeClient } from "../../../lib/kube/port";
 import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
 import { PerObjectController, type ObjectControllerDependencies } from "../../core/records/objectController";
 import { getRecordClusterKey } from "../../core/records/openRecords";
-import type { BackupHistoryCache, ScheduledBackupExpectation } from "./historyCache";
-import { BACKUP_RECORD_KIND, getBackupScheduleName, type RequiredBackupCheck } from "./kind";
+import type { BackupDeletionGuard } from "./deletionGuard";
+import type { ScheduledBackupExpectation } from "./historyCache";
+import { BACKUP_RECORD_KIND, getBackupScheduleName, type BackupReconcilerDependencies } from "./kind";
+import { findHistoryWithoutBackup } from "./newHistory";
+import { groupBackupsByCluster } from "./protection";
 import {
   decideBackupSchedule,
   computeBackupOverdueCutoff,
   findLastBackupSuccessTime,
   selectBackupsToPrune,
+  describeExpiry,
   describeLatestBackupFailure,
   buildStalledScheduleStatus,
 } from "./schedule";
@@ -37,11 +40,13 @@ type Schedule = MySQLBackupSchedule & KubeObject;
 
 export class BackupScheduleController {
   readonly loop: PerObjectController<Schedule>;
+  /** The histories that lacked a backup at the latest sweep, by the schedule's "namespace/name". */
+  private readonly newHistories = new Map<string, string>();
 
   constructor(
     private readonly ports: ObjectControllerDependencies,
-    private readonly book: BackupHistoryCache,
-    private readonly isNeeded?: RequiredBackupCheck,
+    private readonly known: Pick<BackupReconcilerDependencies, "book" | "getCluster">,
+    private readonly guard: BackupDeletionGuard,
   ) {
     this.loop = new PerObjectController<Schedule>(
       {
@@ -54,8 +59,11 @@ export class BackupScheduleController {
     );
   }
 
-  /** `backups` must be every MySQLBackup. */
-  async sweep(backups: readonly MySQLBackup[], listed?: readonly Schedule[]): Promise<void> {
+  /** `backups` must be every MySQLBackup. Returns those that their schedule's `keep` does not retain. */
+  async sweep(
+    backups: readonly MySQLBackup[],
+    listed?: readonly Schedule[],
+  ): Promise<ReadonlySet<MySQLBackup>> {
     const now = this.ports.now();
     const backupsBySchedule = new Map<string, MySQLBackup[]>();
     for (const backup of backups) {
@@ -63,21 +71,37 @@ export class BackupScheduleController {
       backupsBySchedule.set(key, [...(backupsBySchedule.get(key) ?? []), backup]);
     }
     const expected: ScheduledBackupExpectation[] = [];
-    for (const schedule of await this.loop.sweep(listed)) {
+    const overdue = new Set<MySQLBackup>();
+    const backupsByCluster = groupBackupsByCluster(backups);
+    const schedules = await this.loop.sweep(listed);
+    this.newHistories.clear();
+    for (const schedule of schedules) {
       const own = backupsBySchedule.get(getScheduleKey(schedule)) ?? [];
       const clock = tryParseSchedule(schedule);
       const since = clock && computeBackupOverdueCutoff(schedule, clock, now);
       const { namespace } = schedule.metadata;
-      if (since)
-        expected.push({ cluster: getRecordClusterKey(schedule), namespace, sinceMs: since.getTime() });
+      const cluster = getRecordClusterKey(schedule);
+      if (since) expected.push({ cluster, namespace, sinceMs: since.getTime() });
+      const newHistory =
+        clock &&
+        findHistoryWithoutBackup(
+          schedule,
+          this.known.getCluster?.(cluster),
+          backupsByCluster.get(cluster) ?? [],
+          now,
+        );
+      if (newHistory !== undefined) this.newHistories.set(getScheduleKey(schedule), newHistory);
+      const expired = selectBackupsToPrune(schedule, own, now);
+      expired.forEach((backup) => overdue.add(backup));
+      const canPrune = expired.some((one) => one.status?.phase === "Failed" || !this.guard.isKept(one));
       const isStatusOutdated =
         (findLastBackupSuccessTime(own) !== undefined &&
           findLastBackupSuccessTime(own) !== schedule.status?.lastSuccess) ||
         getReadyMessage(schedule)?.endsWith(describeLatestBackupFailure(own)) === false;
-      if (isStatusOutdated || selectBackupsToPrune(schedule, own, now, this.isNeeded).length > 0)
-        this.loop.add(schedule);
+      if (isStatusOutdated || canPrune || newHistory !== undefined) this.loop.add(schedule);
     }
-    this.book.setExpectations(expected);
+    this.known.book.setExpectations(expected);
+    return overdue;
   }
 
   private async reconcile(schedule: Schedule, now: Date): Promise<undefined> {
@@ -100,10 +124,10 @@ export class BackupScheduleController {
     const { make, remove, status, events } = decideBackupSchedule(schedule, own, {
       clock: parseCronSchedule(schedule.spec),
       now,
-      ...(this.isNeeded && { isNeeded: this.isNeeded }),
+      isNeeded: this.guard.isKept,
+      newHistory: this.newHistories.get(getScheduleKey(schedule)),
     });
     const refusal = make && (await this.createBackup(make));
-    for (const backup of remove) await deleteBackupWithData(kube, backup);
     const { nextRun } = status;
     const next = nextRun !== undefined && { nextRun };
     await this.writeStatus(
@@ -114,6 +138,13 @@ export class BackupScheduleController {
     );
     const refused = refusal === undefined ? [] : [{ reason: "Failed", message: refusal } as const];
     await recordKubeEvents(this.ports, schedule, [...events, ...refused], now);
+    // This comes last, so that an obstacle to deletion never holds up the backups.
+    await recordKubeEvents(
+      this.ports,
+      schedule,
+      describeExpiry(await this.guard.deleteExpired(remove, now)),
+      now,
+    );
   }
 
   private async writeStatus(schedule: Schedule, status: MySQLBackupScheduleStatus): Promise<undefined> {
@@ -137,16 +168,6 @@ export class BackupScheduleController {
       throw error;
     }
   }
-}
-
-/** Overrides the backup's deletionPolicy, which applies only to manual deletion. */
-export async function deleteBackupWithData(
-  kube: Pick<KubeClient, "patch" | "delete">,
-  backup: MySQLBackup,
-): Promise<void> {
-  const ref = toObjectRef(backup);
-  if (backup.spec.deletionPolicy !== "delete") await kube.patch(ref, { spec: { deletionPolicy: "delete" } });
-  await kube.delete(ref, backup.metadata.uid);
 }
 
 /** Returns undefined unless the schedule is ready. Otherwise it has a more important problem to report. */

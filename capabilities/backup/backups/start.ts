@@ -1,11 +1,13 @@
 /** Starts a backup: resolves its store and source, records its location, and creates the Job. */
 import { buildBackupPath, type DumpJobConfig } from "../../../api/wire/backups";
+import { getBackupFolder, getPathFolder } from "../../../api/kinds/backupFolder";
 import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { buildInstanceHostname } from "../../../api/kinds/names";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { formatStoreUrl, type ClusterStoreEntry } from "../../../api/kinds/storeLocation";
+import { getCurrentHistory, isGuestBackup } from "../../../api/plan/recoverableBackups";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { isImageUpgradePending } from "../../core/cluster/instance";
 import { toObjectRef, type KubeObject, type OwnerReference } from "../../../lib/kube/objects";
@@ -30,7 +32,7 @@ import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "
 import { findClusterBackupStore } from "../jobs/restoreSource";
 import { chooseBase, type BaseChoice } from "./chooseBase";
 import { listSiblingBackups } from "./dependants";
-import { findDataSwapWait, isPathUnderClusterId } from "./dataSwap";
+import { findDataSwapWait } from "./dataSwap";
 import {
   buildStartedBackupStatus,
   buildCloneFallbackStatus,
@@ -139,9 +141,9 @@ async function startCopy(
   { context, store, found }: StartContext,
   backup: MySQLBackup,
 ): Promise<BackupStartResult> {
-  const { kube, now, clusterId } = context;
+  const { kube, now } = context;
   const { place, named, source } = found;
-  const path = choosePath(backup, clusterId, now);
+  const path = choosePath(backup, context);
   const location = formatStoreUrl(place.place, path);
   const status = buildStartedBackupStatus(backup, { path, location, store: named, source: source.name }, now);
   const isPhysical = getEffectiveBackupMethod(backup) === "clone";
@@ -202,7 +204,7 @@ async function startSnapshot(
 /** Records the snapshot's name before creating it, so that a restarted controller can find it. */
 async function requestSnapshot(startContext: StartContext, backup: MySQLBackup): Promise<BackupStartResult> {
   const { context, store } = startContext;
-  const { cluster, clusterId, now } = context;
+  const { cluster, now } = context;
   const { place, named, source } = startContext.found;
   const claim = await readInstanceDataClaim(context, source.name);
   if (!claim)
@@ -216,7 +218,7 @@ async function requestSnapshot(startContext: StartContext, backup: MySQLBackup):
   if ("refusal" in found) return found;
   const waitsFor = findArchiverStartWait(cluster, backup, { store: named.name, now });
   if (waitsFor !== undefined) return { waitsFor };
-  const path = choosePath(backup, clusterId, now);
+  const path = choosePath(backup, context);
   const about = { path, location: formatStoreUrl(place.place, path), store: named, source: source.name };
   const written = await writeRecordStatus(
     store,
@@ -305,7 +307,8 @@ async function resolveRoute(
   if ("waitsFor" in place) return place;
   const awaited = findDataSwapWait({ clusterId, ...(exchange && { exchange }) }, instances);
   if (awaited !== undefined) return { waitsFor: awaited };
-  const criteria = { clusterId, store: named, place: place.place, now };
+  const history = getCurrentHistory(cluster, clusterId) ?? { folder: clusterId };
+  const criteria = { history, store: named, place: place.place, now };
   const isFull = [undefined, "full"].includes(spec.type);
   const choice = isFull ? {} : chooseBase(backup, await listSiblingBackups(kube, backup), criteria);
   const source = chooseBackupSource(cluster, instances, spec.from, choice.base?.status?.source);
@@ -318,10 +321,11 @@ async function resolveRoute(
 }
 
 /** A backup whose Job was never created or observed keeps its path, because any data there belongs to it. */
-function choosePath(backup: MySQLBackup, clusterId: string, now: Date): string {
+function choosePath(backup: MySQLBackup, { cluster, clusterId, now }: ReconcileContext): string {
   const { path = "" } = backup.status ?? {};
-  if (isPathUnderClusterId(path, clusterId)) return path;
-  return buildBackupPath(clusterId, now, backup.metadata.uid ?? "", getEffectiveBackupMethod(backup));
+  const folder = getBackupFolder(cluster, clusterId);
+  if (getPathFolder(path) === folder) return path;
+  return buildBackupPath(folder, now, backup.metadata.uid ?? "", getEffectiveBackupMethod(backup));
 }
 
 const COMMANDS = { clone: "backup", dump: "dump", snapshot: "snapshot" } as const;
@@ -350,6 +354,7 @@ function buildJobInput(
     namespace,
     clusterId,
     backup: backup.metadata.name,
+    ...(isGuestBackup(backup, cluster) && { isGuest: true }),
     path,
     source: { instance, host: buildInstanceHostname(clusterName, instance, namespace), port, serves },
     account: BACKUP_POD_PATHS.account,

@@ -6,15 +6,16 @@ import { formatValidationProblem } from "../../../api/kinds/problem";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { PerObjectController, type ObjectControllerDependencies } from "../../core/records/objectController";
-import { getRecordClusterKey } from "../../core/records/openRecords";
 import { emitRecordEvent, type ClusterRecordStore } from "../../core/records/store";
 import { resyncRecords } from "../../core/records/resync";
 import { adoptRecreatedBackups } from "./adoption";
+import { BackupDeletionGuard } from "./deletionGuard";
 import { rejectBackup } from "./monitor";
 import type { BackupReconcilerDependencies } from "./kind";
 import { LostSnapshotDetector } from "./lostSnapshots";
 import { defineBackupRemovalLoop } from "./removal";
-import { deleteBackupWithData, BackupScheduleController } from "./scheduleController";
+import { BackupScheduleController } from "./scheduleController";
+import { isBackupExpired } from "./status";
 import { defineStoreHealthCheckLoop } from "./storeHealthCheck";
 import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
 
@@ -26,6 +27,7 @@ export class BackupSweeper {
   readonly schedules;
   readonly surveys;
   private readonly lost;
+  private readonly guard;
 
   constructor(
     private readonly ports: ObjectControllerDependencies,
@@ -33,7 +35,8 @@ export class BackupSweeper {
     private readonly known: BackupReconcilerDependencies,
   ) {
     this.removals = new PerObjectController(defineBackupRemovalLoop(ports, settings), ports);
-    this.schedules = new BackupScheduleController(ports, known.book, (backup) => this.isNeeded(backup));
+    this.guard = new BackupDeletionGuard(ports, known);
+    this.schedules = new BackupScheduleController(ports, known, this.guard);
     this.surveys = new PerObjectController(defineStoreHealthCheckLoop(ports, settings), ports);
     this.lost = new LostSnapshotDetector(ports, settings, known.book);
   }
@@ -54,7 +57,9 @@ export class BackupSweeper {
         listed: (found) => {
           all = found;
           book.replaceAll(found);
+          this.guard.update(found, now);
         },
+        isKept: this.guard.isKept,
         expire: (store, backup) => this.expire(store, backup),
         refuse: (store, backup, problem) =>
           rejectBackup({ store, book }, backup, "Refused", formatValidationProblem(problem)),
@@ -63,25 +68,20 @@ export class BackupSweeper {
     );
     all.forEach((backup) => this.removals.enqueueIfDue(backup));
     await adoptRecreatedBackups(this.ports, all, this.known.getCluster);
-    await Promise.all([this.schedules.sweep(all, schedules), this.surveys.sweep(), this.lost.check(all)]);
+    const [overdue] = await Promise.all([
+      this.schedules.sweep(all, schedules),
+      this.surveys.sweep(),
+      this.lost.check(all),
+    ]);
+    await this.guard.updateStatuses(all, (backup) => overdue.has(backup) || isBackupExpired(backup, now));
     return keys;
   }
 
-  private isNeeded(backup: MySQLBackup): boolean {
-    return this.known.isNeeded?.(backup) === true || this.known.book.mayHaveDifferentials(backup);
-  }
-
-  /**
-   * Keeps a cluster's last successful backup and the archive's base backups, because restores depend on them.
-   */
   private async expire(
     store: Pick<ClusterRecordStore<Backup>, "kube" | "log" | "now">,
     backup: Backup,
   ): Promise<void> {
-    const { namespace, name } = backup.metadata;
-    const { good, former } = this.known.book.summarise(getRecordClusterKey(backup), () => true);
-    if ((good ?? former)?.key === `${namespace}/${name}` || this.isNeeded(backup)) return;
-    await deleteBackupWithData(store.kube, backup);
+    if ((await this.guard.deleteExpired([backup], store.now)).length === 0) return;
     await emitRecordEvent(
       store,
       backup,

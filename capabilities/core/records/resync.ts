@@ -22,6 +22,8 @@ export interface RecordResyncOptions<R extends ClusterRecordResource> {
   readonly open: OpenRecordIndex<R>;
   /** Receives all records before any is processed. */
   listed?(all: readonly R[]): void;
+  /** Exempts an expired record, so that it does not use up the limit of each resync. */
+  isKept?(record: R): boolean;
   /** Deletes an expired record. */
   expire(store: Pick<ClusterRecordStore<R>, "kube" | "log" | "now">, record: R): Promise<void>;
   /** Fails a record whose namespace its cluster does not allow. */
@@ -43,7 +45,7 @@ export async function resyncRecords<R extends ClusterRecordResource & KubeObject
   options.listed?.(all);
   const store = { kube, now, ...(log && { log }) };
   const keys = open.replace(all);
-  const old = all.filter((record) => isExpired?.(record, now));
+  const old = all.filter((record) => isExpired?.(record, now) && !options.isKept?.(record));
   await processIndependently(store, takeRoundRobinByNamespace(old, MAX_EXPIRED_PER_RESYNC), (record) =>
     options.expire(store, record),
   );

@@ -1,5 +1,6 @@
 /** Models the recovery window bar, which shows the points in time that can be restored. */
-import { coversAllDatabases, describeBackupSize } from "../../../api/kinds/mysqlbackup";
+import { describeBackupSize } from "../../../api/kinds/mysqlbackup";
+import { listCompleteBackups } from "../../../api/plan/recoverableBackups";
 import type { ClusterDetailsResponse } from "./wire";
 
 export interface BackupMarker {
@@ -31,8 +32,7 @@ export function buildRecoveryWindow({
   const { restorableFrom, restorableTo } = cluster.status?.backup ?? {};
   const [fromMs, toMs] = [Date.parse(restorableFrom ?? ""), Date.parse(restorableTo ?? "")];
   const reach = fromMs < toMs ? { fromMs, toMs } : undefined;
-  const successful = ("all" in backups ? backups.all : [])
-    .filter((one) => one.status?.phase === "Succeeded" && coversAllDatabases(one))
+  const successful = listCompleteBackups("all" in backups ? backups.all : [], cluster)
     .map(({ metadata, status }) => ({
       name: metadata.name,
       atMs: Date.parse(status?.endTime ?? ""),

@@ -1,6 +1,12 @@
 /** The restore form, which selects the source and the destination. */
 import type { JSX } from "preact";
-import { describeBackupSize } from "../../../api/kinds/mysqlbackup";
+import { describeBackupSize, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import {
+  getBackupDataTime,
+  isOfFormerHistory,
+  sortBackupsNewestFirst,
+} from "../../../api/plan/recoverableBackups";
 import { getVisibleItems } from "../../plugin/status/accessors";
 import { buildRecoveryWindow, type RecoveryWindow } from "../model/recoveryWindow";
 import type { ClusterDetailsResponse } from "../model/wire";
@@ -66,9 +72,9 @@ function Source({
   readonly facts: ClusterDetailsResponse;
   readonly reach: RecoveryWindow["reach"];
 }): JSX.Element {
-  const good = getVisibleItems(facts.backups)
-    .filter(({ status }) => status?.phase === "Succeeded")
-    .sort((a, b) => (b.status?.endTime ?? "").localeCompare(a.status?.endTime ?? ""));
+  const good = sortBackupsNewestFirst(
+    getVisibleItems(facts.backups).filter(({ status }) => status?.phase === "Succeeded"),
+  );
   return (
     <>
       <RadioGroup
@@ -86,17 +92,26 @@ function Source({
       ) : (
         <RadioGroup
           {...{ ...filled, name: "backup", label: "Backup" }}
-          choices={good.map(({ metadata, status }) => ({
-            value: metadata.name,
-            label: metadata.name,
-            hint: [status?.endTime && formatLocalTime(Date.parse(status.endTime)), describeBackupSize(status)]
-              .filter(Boolean)
-              .join(", "),
+          choices={good.map((backup) => ({
+            value: backup.metadata.name,
+            label: backup.metadata.name,
+            hint: describeBackupChoice(backup, facts.cluster),
           }))}
         />
       )}
     </>
   );
+}
+
+function describeBackupChoice(backup: MySQLBackup, cluster: MySQLCluster): string {
+  const time = getBackupDataTime(backup);
+  return [
+    time && formatLocalTime(Date.parse(time)),
+    describeBackupSize(backup.status),
+    isOfFormerHistory(backup, cluster) && "from a history that the cluster has abandoned",
+  ]
+    .filter(Boolean)
+    .join(", ");
 }
 
 function Target({ filled, name }: { readonly filled: FormState; readonly name: string }): JSX.Element {

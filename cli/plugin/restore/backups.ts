@@ -1,16 +1,17 @@
 /** Selects the base backup for a restore if the user does not name one. */
-import { coversAllDatabases, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
 import { hasGtid, parseGtidSet } from "../../../api/mysql/gtid";
+import { isOfFormerHistory, listCompleteBackups } from "../../../api/plan/recoverableBackups";
 import { CLI_EXIT_CODES, CliError } from "../framework/errors";
-import { isRecreatedBackup } from "../../../api/wire/recordAnnotation";
 
 /** The point up to which binary logs are replayed. If undefined, none are replayed. */
 export type PointInTimeTarget = MySQLRestoreSpec["to"];
 
 /**
- * Returns the newest successful backup that precedes the target.
+ * Returns the newest successful backup that precedes the target. `latest` means the data that the cluster has
+ * now, so only the other targets can reach a former history.
  * @throws CliError if there is none
  */
 export function selectBaseBackup(
@@ -19,12 +20,7 @@ export function selectBaseBackup(
   backups: readonly MySQLBackup[],
 ): MySQLBackup {
   const { name } = cluster.metadata;
-  const successful = backups
-    .filter(
-      (one) => one.spec.cluster === name && one.status?.phase === "Succeeded" && coversAllDatabases(one),
-    )
-    .filter((one) => one.metadata.deletionTimestamp === undefined && !isRecreatedBackup(one))
-    .sort((a, b) => getEndTimeMs(b) - getEndTimeMs(a));
+  const successful = listCompleteBackups(backups, cluster);
   if (successful.length === 0)
     throw new CliError(
       `cluster ${name} has no successful backup of all databases in its namespace`,
@@ -32,8 +28,15 @@ export function selectBaseBackup(
     );
   const fitting =
     target === undefined ? successful : successful.filter((one) => canReachTarget(one, target, cluster));
-  const [newest] = fitting;
-  if (newest) return newest;
+  const current = fitting.find((one) => !isOfFormerHistory(one, cluster));
+  if (current) return current;
+  const [former] = fitting;
+  if (former && target?.latest !== true) return former;
+  if (former)
+    throw new CliError(
+      `the current data of cluster ${name} has no backup from which to replay the archive: ${former.metadata.name} belongs to a history that the cluster has abandoned. Take a backup, or restore that history with --backup=${former.metadata.name} or an earlier time`,
+      CLI_EXIT_CODES.absent,
+    );
   const first = successful.at(-1)?.status?.endTime;
   const from = cluster.status?.backup?.restorableFrom ?? first;
   throw new CliError(

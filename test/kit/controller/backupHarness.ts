@@ -43,10 +43,16 @@ export class BackupTestHarness extends JobTestHarness {
   rules: BackupValidator = () => [];
   sweeps!: BackupSweeper;
   log?: ControllerLogger;
+  /** How far the controller's clock is ahead of the API server's. */
+  clockSkewMs = 0;
   private uids = 0;
 
   constructor() {
     super();
+    this.kube.dryRunCreate = (object) => {
+      const creationTimestamp = new Date(this.nowMs - this.clockSkewMs).toISOString();
+      return Promise.resolve({ ...object, metadata: { ...object.metadata, creationTimestamp } });
+    };
     this.restartController();
   }
 

@@ -98,6 +98,8 @@ export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "option
   /** The mysqld that can open the copy. */
   readonly program: JobMysqldConfig;
   readonly begunAt: string;
+  /** A clone contains the transactions that were committed until shortly before it finished. */
+  readonly dataAt: string;
 }
 
 /** Clones the source instance into `data`. */
@@ -114,12 +116,18 @@ export async function cloneBackupSource({
   progress.phase("copying");
   await cloneIntoDirectory(data, { program, config, account, donor, progress }).finally(() => donor.close());
   progress.phase("checking");
-  return { program, begunAt, version: donor.version, options: donor.options };
+  return {
+    program,
+    begunAt,
+    dataAt: new Date().toISOString(),
+    version: donor.version,
+    options: donor.options,
+  };
 }
 
 async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
   const { config, around, key, data } = work;
-  const { program, begunAt, version, options } = await cloneBackupSource(work);
+  const { program, begunAt, dataAt, version, options } = await cloneBackupSource(work);
   const copy = { program, datadir: data, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } };
   const { gtids } = await verifyCopiedData(copy, config.source.instance);
   const keyFingerprint = await readDataKeyFingerprint(data);
@@ -136,6 +144,7 @@ async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
     version,
     source: source.instance,
     begunAt,
+    dataAt,
     endedAt: new Date().toISOString(),
     ...stored,
     options,
@@ -148,13 +157,18 @@ async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
 /** Stores the manifest, which completes the backup. @returns the manifest, signed if there is a key */
 export async function storeBackupManifest<Made extends BackupManifest | DumpManifest>(
   manifest: Made,
-  { config: { path }, around: { store, signal }, key }: UploadContext,
+  {
+    config: { path, isGuest },
+    around: { store, signal },
+    key,
+  }: UploadContext & { readonly config: Pick<BackupJobConfig, "isGuest"> },
 ): Promise<Made> {
   const parts = [...manifest.parts, ...(manifest.pageHashes ?? [])];
   const missing = describeMissingBackupParts(path, { parts }, await listStoreObjects(store, path));
   if (missing.length > 0) throw new Error(`the store has lost uploaded data: ${missing.join("; ")}`);
   signal.throwIfAborted();
-  const signed = key === undefined ? manifest : signManifest({ ...manifest, path }, key);
+  const marked = { ...manifest, ...(isGuest && { isGuest }) };
+  const signed = key === undefined ? marked : signManifest({ ...marked, path }, key);
   if (
     !(await store.putIfAbsent(
       joinObjectKey(path, BACKUP_MANIFEST_FILE),

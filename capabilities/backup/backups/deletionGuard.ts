@@ -1,0 +1,144 @@
+/**
+ * Every automatic deletion of a MySQLBackup passes through here, and needs positive evidence that it is safe
+ * (ADR 0076). A failed request throws, so that nothing is deleted.
+ */
+import { formatQualifiedName } from "../../../api/kinds/access";
+import { formatDuration } from "../../../api/kinds/duration";
+import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
+import { API_VERSION } from "../../../api/kinds/names";
+import { getPathFolder } from "../../../api/kinds/backupFolder";
+import { MAX_CLOCK_SKEW_MS } from "../../../api/plan/recoverable";
+import { isBackupAvailable } from "../../../api/plan/recoverableBackups";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { buildEventObject, recordKubeEvents } from "../../../lib/kube/events";
+import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import type { ObjectControllerDependencies } from "../../core/records/objectController";
+import { getRecordClusterKey } from "../../core/records/openRecords";
+import { takeRoundRobinByNamespace } from "../../core/records/roundRobin";
+import type { BackupReconcilerDependencies } from "./kind";
+import { findBackupTimelineStart, findProtectedBackups, isNeededByRestore } from "./protection";
+
+const MAX_STATUS_WRITES_PER_SWEEP = 50;
+const RESTORE_TYPE = { apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND } as const;
+
+type Restore = MySQLRestore & KubeObject;
+type PossibleReaders = readonly [restores: readonly MySQLRestore[], clusters: readonly MySQLCluster[]];
+
+export class BackupDeletionGuard {
+  /** The messages for the last backups of each history, by "namespace/name". */
+  private reasons: ReadonlyMap<string, string> = new Map();
+  private lastBackups: readonly MySQLBackup[] = [];
+  /** The successful backups that the latest sweep found to be dispensable, by "namespace/name". */
+  private dispensable: ReadonlySet<string> = new Set();
+  private readonly readers = new WeakMap<Date, Promise<PossibleReaders>>();
+
+  constructor(
+    private readonly ports: ObjectControllerDependencies,
+    private readonly known: Pick<BackupReconcilerDependencies, "book" | "isNeeded" | "getCluster">,
+  ) {}
+
+  /** `backups` must be every MySQLBackup. */
+  update(backups: readonly MySQLBackup[], now: Date): void {
+    const { getCluster = () => undefined, isNeeded } = this.known;
+    this.reasons = findProtectedBackups({ backups, getCluster, now });
+    const isLast = (backup: MySQLBackup): boolean => this.reasons.has(formatQualifiedName(backup));
+    this.lastBackups = backups.filter(isLast);
+    // Checking every backup also starts the grace period of a history as soon as it ends.
+    const spare = backups.filter(
+      (one) => one.status?.phase === "Succeeded" && isNeeded?.(one) !== true && !isLast(one),
+    );
+    this.dispensable = new Set(spare.map(formatQualifiedName));
+  }
+
+  /** Whether the backup stays regardless of `keep` and `expires`. Makes no request. */
+  readonly isKept = (backup: MySQLBackup): boolean =>
+    (backup.status?.phase === "Succeeded" && !this.dispensable.has(formatQualifiedName(backup))) ||
+    this.known.isNeeded?.(backup) === true ||
+    this.known.book.mayHaveDifferentials(backup);
+
+  /** Deletes those of one namespace's expired backups that can safely go, with their data, and returns them. */
+  async deleteExpired(expired: readonly MySQLBackup[], now: Date): Promise<readonly MySQLBackup[]> {
+    const [first] = expired;
+    if (!first || !(await this.checkClock(first, now))) return [];
+    const { kube } = this.ports;
+    const [restores, clusters] = await this.listReaders(now);
+    // A list of all namespaces silently skips one that denies access.
+    const nearby = await kube.list<Restore>({ ...RESTORE_TYPE, namespace: first.metadata.namespace });
+    const deleted: MySQLBackup[] = [];
+    for (const backup of expired) {
+      if (isNeededByRestore(backup, [...restores, ...nearby], clusters)) continue;
+      if (backup.status?.phase === "Succeeded" && !(await this.isStillReplaced(backup))) continue;
+      // deletionPolicy applies only to manual deletion.
+      const ref = toObjectRef(backup);
+      if (backup.spec.deletionPolicy !== "delete")
+        await kube.patch(ref, { spec: { deletionPolicy: "delete" } });
+      await kube.delete(ref, backup.metadata.uid);
+      deleted.push(backup);
+    }
+    return deleted;
+  }
+
+  /** The deletions of one sweep have the same `now`, and share these lists. */
+  private listReaders(now: Date): Promise<PossibleReaders> {
+    const { kube } = this.ports;
+    const readers =
+      this.readers.get(now) ??
+      Promise.all([
+        kube.list<Restore>(RESTORE_TYPE),
+        kube.list<MySQLCluster & KubeObject>({ apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND }),
+      ]);
+    this.readers.set(now, readers);
+    return readers;
+  }
+
+  /** A dry run reveals the API server's time, because the server dates the object that it would create. */
+  private async checkClock(backup: MySQLBackup, decidedAt: Date): Promise<boolean> {
+    const message = `Expired backups are not being deleted, because the controller's clock differs from the API server's by more than ${formatDuration(MAX_CLOCK_SKEW_MS)}. Correct the clock of the controller's node or of the control plane.`;
+    const event = { reason: "Refused", message } as const;
+    const probe = buildEventObject(backup, { ...event, message: "Clock check" }, decidedAt);
+    const { creationTimestamp = "" } = (await this.ports.kube.dryRunCreate(probe)).metadata;
+    if (Math.abs(Date.parse(creationTimestamp) - decidedAt.getTime()) <= MAX_CLOCK_SKEW_MS) return true;
+    await recordKubeEvents(this.ports, backup, [event], decidedAt);
+    return false;
+  }
+
+  /** A user may have deleted the newer backup since the sweep. */
+  private async isStillReplaced(backup: MySQLBackup): Promise<boolean> {
+    const getFolder = ({ status }: MySQLBackup): string => getPathFolder(status?.path ?? "");
+    for (const last of this.lastBackups) {
+      if (getFolder(last) !== getFolder(backup)) continue;
+      if (getRecordClusterKey(last) !== getRecordClusterKey(backup)) continue;
+      const stored = await this.ports.kube.get<MySQLBackup & KubeObject>(toObjectRef(last));
+      if (!stored || !isBackupAvailable(stored)) return false;
+    }
+    return !this.isKept(backup);
+  }
+
+  /** Records each backup's timeline, and why a backup that `keep` or `expires` selects is still there. */
+  async updateStatuses(
+    backups: readonly MySQLBackup[],
+    isOverdue: (backup: MySQLBackup) => boolean,
+  ): Promise<void> {
+    const { kube, log } = this.ports;
+    const changes = backups.filter(isBackupAvailable).flatMap((backup) => {
+      const { status } = backup;
+      const cluster = this.known.getCluster?.(getRecordClusterKey(backup));
+      const timelineStart = findBackupTimelineStart(backup, cluster);
+      const keptBecause = isOverdue(backup) ? this.reasons.get(formatQualifiedName(backup)) : undefined;
+      if (timelineStart === status?.timelineStart && keptBecause === status?.keptBecause) return [];
+      const patch = { ...(timelineStart && { timelineStart }), keptBecause: keptBecause ?? null };
+      return [{ ...backup, patch }];
+    });
+    for (const change of takeRoundRobinByNamespace(changes, MAX_STATUS_WRITES_PER_SWEEP))
+      await kube
+        .patchStatus(toObjectRef(change), change.patch)
+        .catch((error: unknown) =>
+          log?.warn(
+            { backup: formatQualifiedName(change), error: getErrorMessage(error) },
+            "failed to update the backup's status; retrying at the next resync",
+          ),
+        );
+  }
+}
