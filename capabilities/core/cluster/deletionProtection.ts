@@ -4,6 +4,7 @@
  * its finalizer and reconciles the cluster as usual until protection is turned off. It does the same until a
  * final backup has completed.
  */
+import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { ANNOTATION, CLEANUP_FINALIZER } from "../../../api/kinds/labels";
 import { hasEverHadPrimary, type DefaultedCluster } from "./cluster";
 import { toObjectRef } from "../../../lib/kube/objects";
@@ -56,8 +57,22 @@ export const isReadyForTeardown = (cluster: DefaultedCluster): boolean =>
  * from deleting them. This includes any cluster whose deletion can be deferred, regardless of
  * `deletion.volumes`. teardown.ts then deletes them explicitly.
  */
-export function shouldOrphanData({ spec: { deletion } }: Pick<DefaultedCluster, "spec">): boolean {
-  return deletion.protect || deletion.finalBackup || deletion.volumes === "retain";
+export function shouldOrphanData({ spec }: Pick<DefaultedCluster, "spec">): boolean {
+  const { protect, finalBackup, volumes } = spec.deletion;
+  return protect || finalBackup || volumes === "retain" || resolveArchiveSettings(spec) !== undefined;
+}
+
+/**
+ * Removes the record of an earlier wait for the archiver, which would make the next deletion skip its own. The
+ * record remains if protection is turned on again, or if a deleted object is saved and applied again.
+ */
+export async function forgetFinalArchive(
+  kube: Pick<KubeClient, "patch">,
+  cluster: DefaultedCluster,
+): Promise<boolean> {
+  if (cluster.metadata.annotations?.[ANNOTATION.finalArchive] === undefined) return false;
+  await kube.patch(toObjectRef(cluster), { metadata: { annotations: { [ANNOTATION.finalArchive]: null } } });
+  return true;
 }
 
 /** Returns the message for the Stalled condition and the event. */

@@ -17,6 +17,7 @@ import { deriveLogOutputSettings } from "../../../api/plan/logs";
 import { buildProxyPoolIntent } from "../../../api/plan/proxyPool";
 import { computeOnlineOptions } from "../../../api/plan/state";
 import { resolveClusterForGroup, isStopRequested, type DefaultedCluster } from "./cluster";
+import { isAwaitingFinalArchive } from "./finalArchive";
 import type { ObservedInstance } from "./instance";
 import { getUsableMemoryBytes } from "./podResize";
 
@@ -99,7 +100,9 @@ export function buildAgentIntent(
     autoFailover: failover.auto,
     ...(failover.onDivergence === "rebuild" && { rebuildDiverged: true }),
     ...(bootstrapsWithData(cluster.spec) && { restored: true }),
-    ...(((isStopRequested(cluster) && !isHeld) || closed) && { stopped: true }),
+    ...(((isStopRequested(cluster) && !isHeld) || closed || isAwaitingFinalArchive(cluster)) && {
+      stopped: true,
+    }),
     ...buildZoneIntent(cluster, instances),
     ...buildAsyncIntent(cluster.spec),
     ...buildDelayIntent(cluster.spec),

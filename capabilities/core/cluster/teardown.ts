@@ -15,6 +15,7 @@ import {
   parseClusterIds,
 } from "./retainedSecrets";
 import { isDeletionDeferred } from "./deletionProtection";
+import { isAwaitingFinalArchive, readFinalArchiveRecord } from "./finalArchive";
 import { protectVolumesFromPruning, releaseVolumeOwnership, type VolumeOwningStatefulSet } from "./volumes";
 import { type KubeObject, toObjectRef, type Secret } from "../../../lib/kube/objects";
 import { patchSecret, readClusterSecrets } from "./secrets";
@@ -31,6 +32,7 @@ export async function tearDownCluster(
 ): Promise<boolean> {
   const { name, namespace, finalizers = [], resourceVersion } = cluster.metadata;
   if (!finalizers.includes(CLEANUP_FINALIZER) || isDeletionDeferred(cluster)) return true;
+  if (isAwaitingFinalArchive(cluster)) return false;
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
   const sets = await kube.list<VolumeOwningStatefulSet>({
     apiVersion: "apps/v1",
@@ -57,12 +59,14 @@ export async function tearDownCluster(
 
 /**
  * Returns when the teardown became possible, in Unix ms. A protected cluster may have been deleted long ago,
- * so the time at which Stalled became False also counts.
+ * so the time at which Stalled became False also counts, as does the end of the wait for the archiver.
  */
-function getTeardownStartMs({ metadata: { deletionTimestamp = "" }, status }: DefaultedCluster): number {
+function getTeardownStartMs({ metadata, status }: DefaultedCluster): number {
+  const { deletionTimestamp = "" } = metadata;
+  const archivedMs = readFinalArchiveRecord({ metadata })?.sinceMs ?? 0;
   const stalled = status?.conditions?.find(({ type }) => type === "Stalled");
   const freed = stalled?.status === "False" ? [Date.parse(stalled.lastTransitionTime)] : [];
-  return Math.max(Date.parse(deletionTimestamp), ...freed);
+  return Math.max(Date.parse(deletionTimestamp), archivedMs, ...freed);
 }
 
 /** Deletes the EndpointSlices that the agents have published. */

@@ -6,6 +6,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import type { SourceClusterIntent } from "../../../api/wire/site";
 import type { AgentTlsCredentials } from "../../../lib/agentClient/client";
+import type { FinalArchiveProgress } from "../cluster/finalArchive";
 import type { ObservedInstance } from "../cluster/instance";
 import type { PreflightHold } from "./preflight/replacement";
 import type { ForeignObject } from "../../../lib/kube/foreign";
@@ -99,6 +100,8 @@ export interface ObservedClusterState {
     /** The retention of binary logs that have not been archived yet. */
     readonly logs: ObservedBinlogRetention;
   };
+  /** Set by `Reconciler.beforeTeardown`. */
+  readonly finalArchive: FinalArchiveProgress;
   /** The backup from which a new cluster was bootstrapped. */
   readonly restored: NonNullable<NonNullable<MySQLCluster["status"]>["restored"]>;
   readonly backups: {

@@ -35,6 +35,11 @@ export interface Reconciler {
   readonly only?: "running" | "stopped";
   /** Applies the reconciler's objects and returns its observations. Must be idempotent. */
   reconcile(context: ReconcileContext): Promise<Partial<ObservedClusterState>>;
+  /**
+   * Runs instead of `reconcile`, after the members reconciler, while a deleted cluster is closed and waits for
+   * its last commits to be archived (finalArchive.ts).
+   */
+  readonly beforeTeardown?: Reconciler["reconcile"];
   /** If several reconcilers report the same condition, the first unhealthy finding wins. */
   conditions?(facts: ClusterStatusContext): readonly ConditionFinding[];
   /** Returns the reconciler's part of the status. */

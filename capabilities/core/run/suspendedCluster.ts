@@ -7,6 +7,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { toDefaultedCluster, type DefaultedCluster } from "../cluster/cluster";
 import { buildClusterMembers } from "../cluster/members/members";
 import { isDeletionDeferred } from "../cluster/deletionProtection";
+import { isAwaitingFinalArchive } from "../cluster/finalArchive";
 import { readClusterSecrets } from "../cluster/secrets";
 import { tearDownCluster } from "../cluster/teardown";
 import { getErrorMessage } from "../../../lib/errorMessage";
@@ -14,6 +15,7 @@ import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import { toObjectRef } from "../../../lib/kube/objects";
 import type { SuspendedCluster } from "./reconciler";
 import { DisruptionGuard, withDisruptionGuard } from "./disruption";
+import { reconcileFinalArchive } from "./finalArchive";
 import type { ObservedClusterState } from "./observed";
 import { REQUEUE_BUSY_MS } from "./requeueDelays";
 import { getQueueKey, type ReconcileDependencies } from "./dependencies";
@@ -32,13 +34,16 @@ export async function handleMissingCluster(
   return notifyPendingRequests(ports, { key, waitsFor: `cluster ${name}, which does not exist` });
 }
 
-/** Tears down the objects that the garbage collector does not delete. */
+/** Archives the last commits, and then tears down the objects that the garbage collector does not delete. */
 export async function handleDeletedCluster(
   ports: ReconcileDependencies,
   cluster: DefaultedCluster,
 ): Promise<ReconcileResult | undefined> {
   const { kube, now } = ports;
   await notifyPendingRequests(ports, { key: getQueueKey(cluster), cluster });
+  const stored = isAwaitingFinalArchive(cluster) && (await kube.get<MySQLCluster>(toObjectRef(cluster)));
+  if (stored && isAwaitingFinalArchive(toDefaultedCluster(stored)))
+    return reconcileFinalArchive(ports, stored);
   const conditions = refreshConditions(ports, cluster, ["Stalled"]);
   await kube.patchStatus(toObjectRef(cluster), { phase: "Deleting", conditions });
   const fresh = (await kube.get<MySQLCluster>(toObjectRef(cluster))) ?? cluster;

@@ -85,6 +85,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   OutOfMemory: "raise spec.resources.limits.memory",
   PlainTablespaces: "encrypt or drop the listed tables",
   FinalBackup: "if the final backup is failing, fix the cause or skip it (docs/backup.md)",
+  FinalArchive: "if the last commits cannot be archived, fix the cause or skip them (docs/deletion.md)",
   VersionEnding: "upgrade MySQL by changing spec.version",
   VersionEnded: "upgrade MySQL by changing spec.version",
   Protected: "set spec.deletion.protect to false to allow the deletion",

@@ -1,0 +1,74 @@
+/**
+ * Archives the last commits of a deleted cluster. The archiver refuses a read-only server and sleeps for its
+ * interval, so it is replaced by one that reads the closed primary, unless it already has every transaction.
+ */
+import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
+import { LABEL } from "../../../api/kinds/labels";
+import {
+  containsGtidSet,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtidSet,
+  type GtidSet,
+} from "../../../api/mysql/gtid";
+import type { ArchiveState } from "../../../api/wire/archiveState";
+import type { Pod } from "../../../lib/kube/objects";
+import type { FinalArchiveProgress } from "../../core/cluster/finalArchive";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import { ARCHIVER_COMPONENT } from "../archive/deployment";
+import { ensureArchiver } from "../archive/pod";
+import { isArchiving, parseArchiverState } from "../archive/state";
+import { inspectClosedCluster } from "./closedCluster";
+
+/** The end of a backlog that fills several segments waits for one interval. */
+const FINAL_INTERVAL_MS = 1_000;
+
+export async function archiveLastCommits(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const { instances } = context.observed;
+  if (!instances) return {};
+  const { source, executed, waitsFor } = inspectClosedCluster(context, instances);
+  const archive = source === undefined ? {} : await archiveFromMember(context, source, executed);
+  return {
+    finalArchive: {
+      ...archive,
+      ...(waitsFor !== undefined && { waitsFor }),
+      isClosed: waitsFor === undefined,
+    },
+  };
+}
+
+async function archiveFromMember(
+  context: ReconcileContext,
+  source: string,
+  executed: GtidSet,
+): Promise<Pick<FinalArchiveProgress, "waitsFor" | "missing">> {
+  const settings = resolveArchiveSettings(context.cluster.spec);
+  const reported = await readArchiverState(context);
+  const archived = reported?.gtids === undefined ? undefined : parseGtidSet(reported.gtids);
+  // A failing archiver may have found a fork, after which its GTIDs could stand for other transactions.
+  if (!settings || (archived && isArchiving(reported) && containsGtidSet(archived, executed))) return {};
+  const { state, trouble } = await ensureArchiver(
+    context,
+    { ...settings, intervalMs: FINAL_INTERVAL_MS },
+    source,
+  );
+  // Without a segment there are no GTIDs to compare, and a successful round found nothing to store.
+  if (isArchiving(state) && state?.gtids === undefined) return {};
+  const missing = archived && formatGtidSet(subtractGtidSet(executed, archived));
+  const cause = trouble ?? state?.problem;
+  return {
+    waitsFor: `the archiver to read the binary logs of ${source}${cause === undefined ? "" : ` (${cause})`}`,
+    ...(missing && { missing }),
+  };
+}
+
+async function readArchiverState({
+  kube,
+  name,
+  namespace,
+}: ReconcileContext): Promise<ArchiveState | undefined> {
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: ARCHIVER_COMPONENT };
+  const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
+  return pods.flatMap((pod) => parseArchiverState(pod) ?? [])[0];
+}
