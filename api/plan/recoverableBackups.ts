@@ -13,7 +13,10 @@ import {
 } from "./recoverable";
 
 export type BackupResourceView = Pick<MySQLBackup, "metadata" | "spec" | "status">;
-type ClusterView = Pick<MySQLCluster, "metadata" | "status"> & Pick<AccessTarget, "spec">;
+
+interface ClusterView extends Pick<MySQLCluster, "metadata">, Pick<AccessTarget, "spec"> {
+  readonly status?: Pick<NonNullable<MySQLCluster["status"]>, "clusterId" | "backup">;
+}
 
 export interface DescribedBackup<B extends BackupResourceView = MySQLBackup> extends RecoverableBackup {
   readonly resource: B;
@@ -106,5 +109,5 @@ export function listCurrentBackups<B extends BackupResourceView>(
 export function describeFormerHistory(backup: BackupResourceView, cluster: ClusterView): string | undefined {
   if (!isBackupOfCluster(backup, cluster) || !isOfFormerHistory(backup, cluster)) return undefined;
   const { name } = cluster.metadata;
-  return `Backup ${backup.metadata.name} belongs to a history that ${name} abandoned when it was restored, recovered, copied or re-created. Nothing that ${name} has written since then will be restored.`;
+  return `${backup.metadata.name} belongs to a history that ${name} has abandoned, so later writes are not restored.`;
 }

@@ -44,6 +44,7 @@ export const backupCapability: CapabilityDefinition = {
       rules: validateBackup,
       isNeeded,
       getCluster: clusters.getCached,
+      listClusters: clusters.listCached,
     };
     const restores = { open: createOpenRestoreIndex(clusters.allowsNamespace), rules: validateRestore };
     // Schedules, store checks and backup deletion have their own queues, because they outlive a cluster.

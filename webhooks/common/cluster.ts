@@ -27,11 +27,13 @@ export interface ReferencedCluster {
     };
   };
   readonly status?: {
+    readonly clusterId?: string;
     readonly replicaOf?: { readonly state?: string; readonly source?: string };
     readonly backup?: {
       readonly restorableFrom?: string;
       readonly restorableTo?: string;
       readonly archiveLag?: string;
+      readonly timelineStarts?: readonly string[];
     };
   };
 }

@@ -5,7 +5,6 @@
 import { formatQualifiedName } from "../../../api/kinds/access";
 import { formatDuration } from "../../../api/kinds/duration";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
-import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
 import { getPathFolder } from "../../../api/kinds/backupFolder";
@@ -24,7 +23,6 @@ const MAX_STATUS_WRITES_PER_SWEEP = 50;
 const RESTORE_TYPE = { apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND } as const;
 
 type Restore = MySQLRestore & KubeObject;
-type PossibleReaders = readonly [restores: readonly MySQLRestore[], clusters: readonly MySQLCluster[]];
 
 export class BackupDeletionGuard {
   /** The messages for the last backups of each history, by "namespace/name". */
@@ -32,11 +30,14 @@ export class BackupDeletionGuard {
   private lastBackups: readonly MySQLBackup[] = [];
   /** The successful backups that the latest sweep found to be dispensable, by "namespace/name". */
   private dispensable: ReadonlySet<string> = new Set();
-  private readonly readers = new WeakMap<Date, Promise<PossibleReaders>>();
+  private readonly restores = new WeakMap<Date, Promise<readonly MySQLRestore[]>>();
 
   constructor(
     private readonly ports: ObjectControllerDependencies,
-    private readonly known: Pick<BackupReconcilerDependencies, "book" | "isNeeded" | "getCluster">,
+    private readonly known: Pick<
+      BackupReconcilerDependencies,
+      "book" | "isNeeded" | "getCluster" | "listClusters"
+    >,
   ) {}
 
   /** `backups` must be every MySQLBackup. */
@@ -63,7 +64,8 @@ export class BackupDeletionGuard {
     const [first] = expired;
     if (!first || !(await this.checkClock(first, now))) return [];
     const { kube } = this.ports;
-    const [restores, clusters] = await this.listReaders(now);
+    const clusters = this.known.listClusters?.() ?? [];
+    const restores = await this.listRestores(now);
     // A list of all namespaces silently skips one that denies access.
     const nearby = await kube.list<Restore>({ ...RESTORE_TYPE, namespace: first.metadata.namespace });
     const deleted: MySQLBackup[] = [];
@@ -80,17 +82,11 @@ export class BackupDeletionGuard {
     return deleted;
   }
 
-  /** The deletions of one sweep have the same `now`, and share these lists. */
-  private listReaders(now: Date): Promise<PossibleReaders> {
-    const { kube } = this.ports;
-    const readers =
-      this.readers.get(now) ??
-      Promise.all([
-        kube.list<Restore>(RESTORE_TYPE),
-        kube.list<MySQLCluster & KubeObject>({ apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND }),
-      ]);
-    this.readers.set(now, readers);
-    return readers;
+  /** The deletions of one sweep have the same `now`, and share this list. */
+  private listRestores(now: Date): Promise<readonly MySQLRestore[]> {
+    const restores = this.restores.get(now) ?? this.ports.kube.list<Restore>(RESTORE_TYPE);
+    this.restores.set(now, restores);
+    return restores;
   }
 
   /** A dry run reveals the API server's time, because the server dates the object that it would create. */

@@ -26,6 +26,7 @@ export interface BackupReconcilerDependencies {
   readonly isNeeded?: RequiredBackupCheck;
   /** Looks up a cached cluster by "namespace/name". */
   readonly getCluster?: (key: string) => MySQLCluster | null | undefined;
+  readonly listClusters?: () => readonly MySQLCluster[];
 }
 
 /**

@@ -65,7 +65,8 @@ export class BackupTestHarness extends JobTestHarness {
     const { archives } = this;
     const getCluster = () => this.kube.find<MySQLCluster>("MySQLCluster retail/shop") ?? null;
     const isNeeded = createRequiredBackupCheck(archives, getCluster, () => new Date(this.nowMs));
-    const known = { open: this.open, book: this.book, rules, isNeeded, getCluster };
+    const listClusters = () => this.kube.all("MySQLCluster") as unknown as MySQLCluster[];
+    const known = { open: this.open, book: this.book, rules, isNeeded, getCluster, listClusters };
     this.ports = {
       ...createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs),
       reconcilers: createTestReconcilers({ backups: known, archives }),
