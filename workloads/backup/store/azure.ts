@@ -25,7 +25,7 @@ import {
 } from "./multipart";
 import { collectErrorCodes, classifyStoreError, type StoreErrorCategory } from "./problems";
 import { StoreRequestRunner } from "./requests";
-import { StoreError, type StoredObject } from "./store";
+import { buildFolderEntry, StoreError, type ListOptions, type StoredObject } from "./store";
 
 const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   BlobNotFound: "no object",
@@ -175,16 +175,20 @@ export class AzureBlobBackend implements ObjectStoreBackend {
     };
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredObject, void, void> {
+  async *list(prefix: string, { shallow }: ListOptions = {}): AsyncGenerator<StoredObject, void, void> {
     let next: string | undefined;
     do {
       const page = { maxPageSize: 1_000, continuationToken: next };
       const response = await this.requests.send(async (abortOptions) => {
-        const pages = this.container.listBlobsFlat({ ...abortOptions, prefix }).byPage(page);
-        return (await pages.next()).value;
+        const query = { ...abortOptions, prefix };
+        const blobs = shallow
+          ? this.container.listBlobsByHierarchy("/", query)
+          : this.container.listBlobsFlat(query);
+        return (await blobs.byPage(page).next()).value;
       });
       for (const { name, properties } of response.segment.blobItems)
         yield { key: name, bytes: properties.contentLength ?? 0, storedAt: properties.lastModified };
+      for (const { name } of response.segment.blobPrefixes ?? []) yield buildFolderEntry(name);
       next = response.continuationToken || undefined;
     } while (next !== undefined);
   }

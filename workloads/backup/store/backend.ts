@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import type { StoreCredentials } from "./credentials";
 import type { StoreErrorCategory } from "./problems";
 import type { StoreRequestLimits } from "./requests";
-import type { StoredObject } from "./store";
+import type { ListOptions, StoredObject } from "./store";
 
 /**
  * The operations that differ between kinds of store. The shared logic is in common.ts. Keys include the
@@ -23,7 +23,7 @@ export interface ObjectStoreBackend {
    * reading the same version of the object.
    */
   read(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload>;
-  list(prefix: string): AsyncIterable<StoredObject>;
+  list(prefix: string, options?: ListOptions): AsyncIterable<StoredObject>;
   remove(key: string): Promise<void>;
 }
 

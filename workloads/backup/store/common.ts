@@ -3,7 +3,13 @@ import type { ObjectStoreBackend, ObjectDownload } from "./backend";
 import { createStoreError } from "./problems";
 import { DOWNLOAD_RANGE_BYTES, downloadRanges } from "./rangedDownload";
 import { StoreRequestRunner, createStoreTimeoutError, type StoreRequestLimits } from "./requests";
-import { ObjectNotFoundError, StoreError, type BackupObjectStore, type StoredObject } from "./store";
+import {
+  ObjectNotFoundError,
+  StoreError,
+  type BackupObjectStore,
+  type ListOptions,
+  type StoredObject,
+} from "./store";
 
 /** Each deletion is a separate request, because stores differ in their support for batch deletion. */
 const MAX_CONCURRENT_DELETES = 16;
@@ -75,9 +81,9 @@ export class RetryingObjectStore implements BackupObjectStore {
     return stream.once("close", () => first.body.destroy());
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredObject, void, void> {
+  async *list(prefix: string, options?: ListOptions): AsyncGenerator<StoredObject, void, void> {
     try {
-      for await (const { key, bytes, storedAt } of this.backend.list(this.prefix + prefix))
+      for await (const { key, bytes, storedAt } of this.backend.list(this.prefix + prefix, options))
         yield { key: key.slice(this.prefix.length), bytes, storedAt };
     } catch (error) {
       throw this.explain(prefix, error);

@@ -8,7 +8,7 @@ import type { ObjectStoreBackend, ObjectDownload } from "./backend";
 import { writeFileWithBackgroundSync } from "./syncedFile";
 import { renameIfAbsentWithLock } from "./lockFile";
 import { collectErrorCodes, classifyStoreError, type StoreErrorCategory } from "./problems";
-import { StoreError, type StoredObject } from "./store";
+import { StoreError, type ListOptions, type StoredObject } from "./store";
 
 /** The subfolder that holds files until they are completely written. */
 const UNFINISHED = ".unfinished";
@@ -97,8 +97,8 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
     };
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredObject, void, void> {
-    yield* this.walk(prefix.slice(0, prefix.lastIndexOf("/") + 1), prefix);
+  async *list(prefix: string, { shallow }: ListOptions = {}): AsyncGenerator<StoredObject, void, void> {
+    yield* this.walk(prefix.slice(0, prefix.lastIndexOf("/") + 1), prefix, shallow);
   }
 
   /** Also removes any folders that become empty. */
@@ -112,13 +112,21 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
     }
   }
 
-  private async *walk(folder: string, prefix: string): AsyncGenerator<StoredObject, void, void> {
+  private async *walk(
+    folder: string,
+    prefix: string,
+    shallow = false,
+  ): AsyncGenerator<StoredObject, void, void> {
     for (const entry of await listEntries(join(this.root, folder))) {
       if (folder === "" && isVolumeMetadata(entry.name)) continue;
       const key = folder + entry.name;
       if (entry.isDirectory()) {
         const inside = `${key}/`;
-        if (inside.startsWith(prefix) || prefix.startsWith(inside)) yield* this.walk(inside, prefix);
+        if (!inside.startsWith(prefix) && !prefix.startsWith(inside)) continue;
+        for await (const object of this.walk(inside, prefix)) {
+          yield object;
+          if (shallow) break;
+        }
       } else if (key.startsWith(prefix)) {
         const found = await lstat(join(this.root, key)).catch(() => undefined);
         if (found) yield { key, bytes: found.size, storedAt: found.mtime };

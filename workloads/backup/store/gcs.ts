@@ -21,7 +21,7 @@ import { WorkloadIdentityError, describeGoogleIdentitySource } from "./identity"
 import { splitIntoUploadParts, sendUploadParts } from "./multipart";
 import { classifyStoreError, getErrorHttpStatus, isProxyFailure, type StoreErrorCategory } from "./problems";
 import { StoreRequestRunner, type SdkAbortOptions } from "./requests";
-import type { StoredObject } from "./store";
+import { buildFolderEntry, type ListOptions, type StoredObject } from "./store";
 
 const SCOPE = "https://www.googleapis.com/auth/devstorage.read_write";
 const GOOGLE = "https://storage.googleapis.com";
@@ -53,6 +53,7 @@ const UNFINISHED = 308;
 
 interface Listing {
   readonly items?: readonly { readonly name: string; readonly size: string; readonly updated: string }[];
+  readonly prefixes?: readonly string[];
   readonly nextPageToken?: string;
 }
 
@@ -170,15 +171,21 @@ export class GcsBackend implements ObjectStoreBackend {
     return { body: data, bytes, version: headers.get("x-goog-generation") ?? undefined };
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredObject, void, void> {
+  async *list(prefix: string, { shallow }: ListOptions = {}): AsyncGenerator<StoredObject, void, void> {
     let next: string | undefined;
     do {
-      const params = { prefix, pageToken: next, fields: "nextPageToken,items(name,size,updated)" };
+      const params = {
+        prefix,
+        pageToken: next,
+        fields: "nextPageToken,prefixes,items(name,size,updated)",
+        ...(shallow && { delimiter: "/" }),
+      };
       const { data } = await this.requests.send((abortOptions) =>
         this.call<Listing>({ ...abortOptions, url: this.objects, params }),
       );
       for (const { name, size, updated } of data.items ?? [])
         yield { key: name, bytes: Number(size), storedAt: new Date(updated) };
+      yield* (data.prefixes ?? []).map(buildFolderEntry);
       next = data.nextPageToken;
     } while (next !== undefined);
   }

@@ -37,7 +37,7 @@ import {
 } from "./multipart";
 import { collectErrorCodes, classifyStoreError, isProxyFailure, type StoreErrorCategory } from "./problems";
 import { StoreRequestRunner } from "./requests";
-import type { StoredObject } from "./store";
+import { buildFolderEntry, type ListOptions, type StoredObject } from "./store";
 
 const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   NoSuchKey: "no object",
@@ -233,15 +233,17 @@ export class S3Backend implements ObjectStoreBackend {
     };
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredObject, void, void> {
+  async *list(prefix: string, { shallow }: ListOptions = {}): AsyncGenerator<StoredObject, void, void> {
     let next: string | undefined;
     do {
       const page = { Bucket: this.bucket, Prefix: prefix, ContinuationToken: next };
-      const command = new ListObjectsV2Command(page);
+      const command = new ListObjectsV2Command({ ...page, ...(shallow && { Delimiter: "/" }) });
       const response = await this.requests.send((abortOptions) => this.client.send(command, abortOptions));
       for (const { Key: key, Size: bytes = 0, LastModified: storedAt = new Date(0) } of response.Contents ??
         [])
         if (key !== undefined) yield { key, bytes, storedAt };
+      for (const { Prefix: key } of response.CommonPrefixes ?? [])
+        if (key !== undefined) yield buildFolderEntry(key);
       next = response.NextContinuationToken;
     } while (next !== undefined);
   }

@@ -15,13 +15,23 @@ export interface BackupObjectStore {
   /** The stream fails if the object cannot be read to its end. @throws ObjectNotFoundError */
   get(key: string): Promise<Readable>;
   /** Lists the keys that start with `prefix`, in no particular order. The prefix need not end at a slash. */
-  list(prefix: string): AsyncIterable<StoredObject>;
+  list(prefix: string, options?: ListOptions): AsyncIterable<StoredObject>;
   /**
    * Deletes in order, several at a time, and stops after a failure. Missing objects are ignored.
    * @throws RetentionPolicyError
    */
   delete(keys: readonly string[]): Promise<void>;
 }
+
+export interface ListOptions {
+  /**
+   * Returns a single entry for each matching folder instead of its contents. The entry's key starts with the
+   * folder and a slash, and the rest of the entry has no meaning.
+   */
+  readonly shallow?: boolean;
+}
+
+export const buildFolderEntry = (key: string): StoredObject => ({ key, bytes: 0, storedAt: new Date(0) });
 
 export interface StoredObject {
   readonly key: string;
