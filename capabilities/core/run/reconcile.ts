@@ -24,6 +24,7 @@ import { reportsPrimaryRole } from "../cluster/members/leadership";
 import { readPreviousCluster } from "../cluster/previousSpec";
 import {
   cancelForegroundDeletion,
+  forgetFinalArchive,
   isDeletionDeferred,
   isReadyForTeardown,
 } from "../cluster/deletionProtection";
@@ -76,6 +77,7 @@ export async function reconcileCluster(
     failUnobservedCluster(general, cluster, [error]),
   );
   if (isReadyForTeardown(cluster)) return handleDeletedCluster(ports, cluster);
+  if (await forgetFinalArchive(ports.kube, cluster)) return { requeueAfterMs: REQUEUE_SOON_MS };
   if (isDeletionDeferred(cluster) && (await cancelForegroundDeletion(ports.kube, cluster)))
     return { requeueAfterMs: REQUEUE_SOON_MS };
   if (cluster.spec.paused) return handlePausedCluster(ports, cluster);
