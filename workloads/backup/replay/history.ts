@@ -50,7 +50,15 @@ export async function splitArchiveAtGaps(history: ArchiveHistory): Promise<reado
   const { numbers } = history;
   if (numbers.length === 0) return [];
   const { gaps = [] } = await history.readSegment(numbers.length - 1);
-  const begins = [0, ...gaps.flatMap(({ number }) => Math.max(0, numbers.indexOf(number)))];
+  const begins = [
+    0,
+    ...gaps.flatMap(({ number }) =>
+      Math.max(
+        0,
+        numbers.findIndex((stored) => stored >= number),
+      ),
+    ),
+  ];
   const from = [...new Set(begins)].sort((a, b) => a - b);
   return from.map((index, at) => [index, from[at + 1] ?? numbers.length]);
 }

@@ -184,6 +184,25 @@ const CASES: readonly Case[] = [
     to: time(13),
     is: [13, 10, [3, 4], 101],
   },
+  { name: "the last commit before a gap", world: GAP, to: time(8), is: [8, 2, [1, 2]] },
+  {
+    name: "the last commit before a missing segment",
+    world: { ...USUAL, backups: [2], deleted: [3] },
+    to: time(8),
+    is: [8, 2, [1, 2]],
+  },
+  {
+    name: "the last commit before the missing end of the archive",
+    world: { ...USUAL, backups: [2], deleted: [3, 4] },
+    to: time(8),
+    is: [8, 2, [1, 2]],
+  },
+  {
+    name: "a time after a missing segment that a backup covers",
+    world: { ...USUAL, deleted: [2] },
+    to: time(13),
+    is: [13, 8, [3, 4], 102],
+  },
   {
     name: "a time just after a backup when nothing has been written since (B4)",
     world: { ...USUAL, pieces: [], all: at(1, 2), backups: [2] },
@@ -287,12 +306,51 @@ const REFUSED: readonly (readonly [name: string, to: RestoreTarget, says: RegExp
     /is missing 6 transactions committed after .*08.0+Z .* Segments 3 to 4 are not in the store\./,
     { ...USUAL, backups: [2], deleted: [3, 4] },
   ],
+  [
+    "the target is in the missing end of the archive and only a later backup covers it",
+    time(12),
+    /the archive does not cover the period/,
+    { ...USUAL, backups: [2, 14], deleted: [4] },
+  ],
   ["there is no backup", time(9), /has no backup of this cluster/, { ...USUAL, backups: [] }],
 ];
 
 test.each(REFUSED)("rejects a recovery when %s", async (_, to, message, scenario = USUAL) => {
   await expect(plan(scenario, to)).rejects.toThrow(message);
 });
+
+test("plans a recovery to an idle time before a gap, up to the last checkpoint", async () => {
+  const history = buildHistory(GAP);
+  const readSegment = async (index: number): Promise<ArchiveSegment> => {
+    const segment = await history.readSegment(index);
+    return { ...segment, gaps: segment.gaps?.map((gap) => ({ ...gap, after: time(8.5).time })) };
+  };
+  const planTo = (to: RestoreTarget) =>
+    planPointInTimeRecovery({ ...history, readSegment }, buildCandidates(GAP), {
+      to,
+      skip: parseGtidSet(""),
+    });
+  expect(formatGtidSet((await planTo(time(8.5))).gtids)).toBe(`${A}:1-8`);
+  await expect(planTo(time(8.6))).rejects.toThrow(/does not cover the period/);
+});
+
+test("does not read the data of a segment that starts after the target", async () => {
+  const history = { ...buildHistory(USUAL), scan: () => Promise.reject(new Error("the data is missing")) };
+  const request = { to: time(11.5), skip: parseGtidSet("") };
+  const { pieces } = await planPointInTimeRecovery(history, buildCandidates(USUAL), request);
+  expect(pieces.map(({ number }) => number)).toEqual([3]);
+});
+
+test.each([{ latest: true } as const, time(3_000)])(
+  "rejects a recovery to %j when the missing last segment may have started a timeline",
+  async (to) => {
+    const history = buildHistory({ ...USUAL, deleted: [4] });
+    const rolledBack = { ...history, reached: { ...history.reached!, gtids: `${A}:1-9` } };
+    await expect(
+      planPointInTimeRecovery(rolledBack, buildCandidates(USUAL), { to, skip: parseGtidSet("") }),
+    ).rejects.toThrow(/the segments after segment 3 are not in the store/);
+  },
+);
 
 test("rejects skipping a transaction that is not archived or is in every backup", async () => {
   await expect(plan(USUAL, time(9), `${B}:99`)).rejects.toThrow(

@@ -52,6 +52,7 @@ export async function resolveRecoveryTarget(
   if (to.time !== undefined) return resolveTime(history, parseTimestampMicros(to.time));
   if (to.gtid !== undefined) return resolveGtid(history, parseGtidSet(to.gtid));
   if (to.beforeGtid !== undefined) return resolveBeforeGtid(history, parseGtidSet(to.beforeGtid));
+  await assertEndIsCurrent(history);
   return resolveLatest(history);
 }
 
@@ -65,6 +66,8 @@ async function resolveTime(
     [0, length],
     ({ lastCommit }) => parseTimestampMicros(lastCommit) > moment,
   );
+  const beforeGap = await resolveTimeBeforeGap(history, place, moment);
+  if (beforeGap) return beforeGap;
   if (place < length)
     return resolveWithinSegment(history, place, { isBeyond: ({ committed }) => committed > moment, moment });
   const known = await getLatestArchivedTime(history);
@@ -72,8 +75,45 @@ async function resolveTime(
     throw new Error(
       `${formatCommitTime(moment)} is after the end of the binary log archive${known === undefined ? "" : `: the latest restorable time is ${formatCommitTime(known)}`}. Choose an earlier time, or set latest: true`,
     );
+  await assertEndIsCurrent(history);
   const all = await resolveLatest(history);
-  return length === 0 ? { ...all, unprovenAt: moment } : all;
+  return length === 0 || lacksLastSegments(history) ? { ...all, unprovenAt: moment } : all;
+}
+
+/**
+ * Resolves a time at which the segment before `place` is known to have been the newest, so that the time stays
+ * restorable whatever is missing after that segment.
+ */
+async function resolveTimeBeforeGap(
+  history: ArchiveHistory,
+  place: number,
+  moment: EpochMicroseconds,
+): Promise<ResolvedRecoveryTarget | undefined> {
+  if (place === 0) return undefined;
+  const previous = await history.readSegment(place - 1);
+  const next = place < history.numbers.length ? await history.readSegment(place) : undefined;
+  const idleUntil = next?.gaps?.find(({ number }) => number === previous.number + 1)?.after;
+  const lastCommit = parseTimestampMicros(previous.lastCommit);
+  if (moment > Math.max(lastCommit, idleUntil === undefined ? 0 : parseTimestampMicros(idleUntil)))
+    return undefined;
+  const hasLaterCommit = next === undefined || parseTimestampMicros(next.firstCommit) > moment;
+  return hasLaterCommit ? { gtids: getGtidsAfterSegment(previous), places: place, lastCommit } : undefined;
+}
+
+const lacksLastSegments = ({ numbers, reached }: ArchiveHistory): boolean =>
+  reached !== undefined && reached.number > (numbers.at(-1) ?? Infinity);
+
+/**
+ * Missing segments normally show as missing GTIDs. That fails if they started a timeline, which uses the GTIDs
+ * again, and the stored segments would then pass for the latest state.
+ */
+async function assertEndIsCurrent(history: ArchiveHistory): Promise<void> {
+  const last = await readLastSegment(history);
+  if (last === undefined || !lacksLastSegments(history)) return;
+  if (containsGtidSet(getGtidsAfterSegment(last), parseGtidSet(history.reached?.gtids ?? "")))
+    throw new Error(
+      `the segments after segment ${last.number} are not in the store, and the cluster may have been rolled back since. Restore to ${last.lastCommit} or earlier, or restore a later backup without a target`,
+    );
 }
 
 /** While the cluster is idle, the checkpoint extends the archive beyond its last commit. */
@@ -175,7 +215,9 @@ async function resolveWithinSegment(
   { isBeyond, moment }: StopCondition,
 ): Promise<ResolvedRecoveryTarget> {
   const segment = await history.readSegment(place);
-  const scanned = await history.scan(segment, isBeyond);
+  // A segment that starts after the target is not read, because its data may be missing or damaged.
+  const isLater = moment !== undefined && parseTimestampMicros(segment.firstCommit) > moment;
+  const scanned = isLater ? { gtids: EMPTY_GTID_SET } : await history.scan(segment, isBeyond);
   if (scanned.gtids.size > 0) return buildTarget(segment, place, scanned);
   const gtids = getGtidsBeforeSegment(segment);
   if (followsPreviousSegment(history, place, segment)) {
