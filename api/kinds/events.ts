@@ -41,6 +41,7 @@ export const EVENT_TYPE_BY_REASON = {
   ArchiveGap: "Warning",
   ArchiveWhole: "Normal",
   ArchiveIncomplete: "Warning",
+  ArchiveNotPruned: "Warning",
   LogsKept: "Warning",
   LogsReleased: "Normal",
   LogsGivenUp: "Warning",

@@ -140,6 +140,8 @@ export const ANNOTATION = {
   imageCatalog: "porpoise.dev/image-catalog",
   /** On a MySQLCluster: signed approvals on their way from admission to `status.access`. */
   approval: "porpoise.dev/approval",
+  /** On a MySQLCluster: a user who may also edit its source changes the value to approve the reference again. */
+  renewApproval: "porpoise.dev/renew-approval",
   /** On a MySQLCluster: since when it has listed each namespace without interruption (listedNamespaces.ts). */
   listedSince: "porpoise.dev/listed-since",
   /** On a MySQLCluster that is being deleted: its final MySQLBackup, or "none" if no backup is possible. */
