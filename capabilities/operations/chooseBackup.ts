@@ -6,44 +6,40 @@ import { BACKUP_FOLDERS } from "../../api/wire/backups";
 import { containsGtidSet, parseGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
 import { listIntermediateSeries } from "../../api/mysql/series";
 import { compareSeries, getMysqlSeriesName } from "../../api/mysql/versions";
-import { getBackupFolder } from "../../api/kinds/backupFolder";
 import { LABEL } from "../../api/kinds/labels";
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../api/kinds/mysqlbackup";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
+import { listCurrentBackups } from "../../api/plan/recoverableBackups";
 import type { KubeObject } from "../../lib/kube/objects";
 import type { ReconcileContext } from "../core/run/context";
 
 export type RebuildBackupChoice = { readonly name: string } | { readonly refused: string };
 
 export interface RebuildBackupCriteria {
-  readonly cluster: string;
-  /** Excludes the backups of an earlier cluster with the same name, and those of a copy's original. */
-  readonly folder: string;
+  readonly cluster: Pick<MySQLCluster, "metadata" | "spec" | "status">;
+  readonly now?: Date;
   /** The GTIDs that were purged from the primary's binary logs. Absent if its agent does not report them. */
   readonly purged?: GtidText;
   /** The series that the rebuilt instance will run. */
   readonly series?: string;
 }
 
-/** Returns the newest successful backup that contains all purged transactions. Pure. */
+/** Returns the newest backup of the current history that contains all purged transactions. Pure. */
 export function chooseRebuildBackup(
   backups: readonly MySQLBackup[],
-  { cluster, folder, purged, series }: RebuildBackupCriteria,
+  { cluster, now, purged, series }: RebuildBackupCriteria,
 ): RebuildBackupChoice {
-  const endedMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
-  const physical = backups
-    .filter(
-      ({ metadata, status }) => metadata.deletionTimestamp === undefined && isUsableBackup(status, folder),
-    )
-    .sort((a, b) => endedMs(b) - endedMs(a));
+  const { name } = cluster.metadata;
+  const physical = listCurrentBackups(backups, cluster, now).filter(isPhysicalBackup);
   const candidates = physical.filter(({ status }) => canOpen(series, status?.version));
   const [newest] = candidates;
   const remedy = "Take a new backup, or set rebuild.from: clone.";
   if (!newest && physical.length > 0)
     return {
-      refused: `The backups of ${cluster} are from versions whose data MySQL ${series} cannot open. ${remedy}`,
+      refused: `The backups of ${name} are from versions whose data MySQL ${series} cannot open. ${remedy}`,
     };
-  if (!newest) return { refused: `${cluster} has no successful physical backup in its namespace. ${remedy}` };
+  if (!newest) return { refused: `${name} has no successful physical backup in its namespace. ${remedy}` };
   const purgedGtids = parseGtidSet(purged ?? "");
   // A GTID set that is too long for the status is stored only in the manifest. If that backup is too old, the
   // member detects it and clones instead.
@@ -74,11 +70,11 @@ function containsPurged(gtids: string, purgedGtids: GtidSet): boolean {
 }
 
 /** A logical backup has no position from which a member could resume replication. */
-const isUsableBackup = (status: MySQLBackup["status"], folder: string): boolean =>
-  status?.phase === "Succeeded" && status.path?.startsWith(`${folder}/${BACKUP_FOLDERS.clone}/`) === true;
+const isPhysicalBackup = ({ status }: MySQLBackup): boolean =>
+  status?.path?.split("/")[1] === BACKUP_FOLDERS.clone;
 
 export async function findRebuildBackup(
-  { kube, namespace, name, clusterId, cluster }: ReconcileContext,
+  { kube, namespace, name, clusterId, cluster, now }: ReconcileContext,
   purged: GtidText | undefined,
 ): Promise<RebuildBackupChoice> {
   const backups = await kube.list<MySQLBackup & KubeObject>({
@@ -88,8 +84,9 @@ export async function findRebuildBackup(
     labels: { [LABEL.cluster]: name },
   });
   return chooseRebuildBackup(backups, {
-    cluster: name,
-    folder: getBackupFolder(cluster, clusterId),
+    // The status still has the former ID during the first reconcile after a recovery.
+    cluster: { ...cluster, status: { ...cluster.status, clusterId } },
+    now,
     purged,
     series: getMysqlSeriesName(cluster.spec.version),
   });

@@ -144,7 +144,7 @@ test("keeps the volume when no backup is recent enough", async () => {
 
 describe("chooseRebuildBackup", () => {
   const choose = (all: MySQLBackup[], purged?: string) =>
-    chooseRebuildBackup(all, { cluster: "shop", folder: clusterId, ...(purged !== undefined && { purged }) });
+    chooseRebuildBackup(all, { cluster: w.cluster(), ...(purged !== undefined && { purged }) });
 
   test.each<[string, () => MySQLBackup[], string | undefined, object]>([
     [

@@ -205,7 +205,7 @@ async function listManagedAccounts({ kube, name, namespace }: ReconcileContext):
 
 /** Describes the restored point in time, its GTID set and the unmanaged accounts that can log in. */
 function describeOutcome(
-  { path, gtids, restoredTo, endedAt, accounts: all = [] }: SuccessfulJobResult,
+  { path, gtids, restoredTo, dataAt, endedAt, accounts: all = [] }: SuccessfulJobResult,
   {
     location,
     backup,
@@ -217,7 +217,7 @@ function describeOutcome(
   const restored: NonNullable<ObservedClusterState["restored"]> = {
     ...(backup !== undefined && { backup }),
     path,
-    time: restoredTo ?? endedAt,
+    time: restoredTo ?? dataAt ?? endedAt,
     ...(restoredTo !== undefined && { to: restoredTo }),
     ...(gtids !== undefined && { gtid: gtids }),
     ...(accounts.length > 0 && { accounts }),

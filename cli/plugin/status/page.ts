@@ -3,8 +3,9 @@
  * additional fields from a newer controller are printed unchanged.
  */
 import type { MySQLCluster, MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
-import { coversAllDatabases, describeBackupSize } from "../../../api/kinds/mysqlbackup";
+import { describeBackupSize } from "../../../api/kinds/mysqlbackup";
 import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
+import { listCurrentBackups } from "../../../api/plan/recoverableBackups";
 import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";
 import {
   formatAge,
@@ -165,10 +166,7 @@ function formatRecoveryWindow({ backup }: MySQLClusterStatus): string {
 
 function formatLastBackup({ cluster, backups, schedules, nowMs }: ClusterWithRelatedResources): string {
   const { last } = cluster.status?.backup ?? {};
-  const good = getVisibleItems(backups)
-    .filter((one) => one.status?.phase === "Succeeded" && coversAllDatabases(one))
-    .sort((a, b) => (b.status?.endTime ?? "").localeCompare(a.status?.endTime ?? ""));
-  const [newest] = good;
+  const [newest] = listCurrentBackups(getVisibleItems(backups), cluster, new Date(nowMs));
   const size = describeBackupSize(newest?.status);
   const next = getVisibleItems(schedules)
     .flatMap(({ status }) => status?.nextRun ?? [])
