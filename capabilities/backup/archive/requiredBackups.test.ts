@@ -26,7 +26,7 @@ test("keeps backups for seven days after each deletion of their cluster, and whi
   expect([checkOnDay(0), checkOnDay(6), checkOnDay(7)]).toEqual([true, true, false]);
   const restoring = buildSampleCluster({ bootstrap: { restore: { backup: "base" } } });
   expect(checkOnDay(8, restoring)).toBe(true);
-  expect(checkOnDay(8, { ...restoring, status: { term: 1 } })).toBe(false);
+  expect(checkOnDay(8, { ...restoring, status: { term: 1, clusterId: "5e0c" } })).toBe(false);
   expect(checkOnDay(9)).toBe(true);
 });
 
@@ -50,7 +50,7 @@ test.each([
   });
   const isNeeded = createRequiredBackupCheck(
     cache,
-    () => cluster,
+    () => ({ ...cluster, status: { clusterId: "5e0c" } }),
     () => new Date(at),
   );
   expect(isNeeded({ ...backup, status: { ...backup.status, endTime: "2026-12-01T10:00:00Z" } })).toBe(

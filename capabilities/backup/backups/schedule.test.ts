@@ -8,7 +8,7 @@ import { KubeError } from "../../../lib/kube/port";
 import { BackupTestHarness } from "../../../test/kit/controller/backupHarness";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { parseCronSchedule } from "../../../api/kinds/cronSchedule";
-import { decideBackupSchedule, computeBackupOverdueCutoff } from "./schedule";
+import { decideBackupSchedule, computeBackupOverdueCutoff, describeExpiry } from "./schedule";
 
 const at = (time: string): Date => new Date(`2026-11-${time}Z`);
 const schedule = (
@@ -42,6 +42,7 @@ const backupOnDay = (day: number, phase = "Succeeded"): MySQLBackup => {
     },
     status: {
       phase,
+      ...(ended && { path: `5e0c/base/${date}` }),
       startTime: time,
       ...(ended && { endTime: `${date}T02:40:00Z` }),
     } as MySQLBackup["status"],
@@ -163,8 +164,8 @@ describe("B10: backup retention", () => {
   });
 
   test("names the expired backups in one event", () => {
-    const { events } = decide(schedule({ keep: { last: 4 } }), all, at("21T02:00:00"));
-    expect(events).toEqual([
+    const { remove } = decide(schedule({ keep: { last: 4 } }), all, at("21T02:00:00"));
+    expect(describeExpiry(remove)).toEqual([
       { reason: "Expired", message: "Deleting expired backups: nightly-202611150230, nightly-202611160230." },
     ]);
   });
@@ -212,7 +213,7 @@ describe("the schedule controller", () => {
   });
 
   test("deletes expired backups and reports the time of the last success", async () => {
-    w.kube.put(buildSampleCluster());
+    w.kube.put({ ...buildSampleCluster(), status: { clusterId: "5e0c" } });
     w.kube.put(schedule({ keep: { last: 1 } }, { observedGeneration: 1, nextRun: "2026-11-22T02:30:00Z" }));
     for (const backup of [backupOnDay(18), backupOnDay(17)]) {
       const labels = { "porpoise.dev/schedule": "nightly" };

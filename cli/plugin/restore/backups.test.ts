@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import {
+  buildDailyBackup as backup,
+  buildServingCluster,
+  onDay,
+} from "../../../test/kit/controller/retentionFixtures";
+import { selectBaseBackup } from "./backups";
+
+const BEFORE = backup("before", 1);
+
+test.each([
+  ["an in-place restore", buildServingCluster("new"), backup("after", 3, { folder: "new" })],
+  ["a fork", buildServingCluster("real", { backup: { timelineStarts: [onDay(2)] } }), backup("after", 3)],
+])("after %s, only an earlier target reaches the former history", (_, cluster, after) => {
+  expect(() => selectBaseBackup({ latest: true }, cluster, [BEFORE])).toThrow(
+    /the current data of cluster shop has no backup .* --backup=before/,
+  );
+  expect(selectBaseBackup({ latest: true }, cluster, [BEFORE, after])).toBe(after);
+  expect(selectBaseBackup({ time: onDay(1, "12:00:00") }, cluster, [BEFORE, after])).toBe(BEFORE);
+  expect(selectBaseBackup(undefined, cluster, [BEFORE])).toBe(BEFORE);
+});
+
+test("chooses the backup with the newest data, not the one that finished last", () => {
+  const slow = backup("slow", 1, { status: { endTime: onDay(9) } });
+  const quick = backup("quick", 2);
+  expect(selectBaseBackup(undefined, buildServingCluster("real"), [slow, quick])).toBe(quick);
+});
+
+test("ignores the backups of a cluster with the same name in another namespace", () => {
+  const other = backup("other", 2, { spec: { clusterNamespace: "west" } });
+  expect(selectBaseBackup(undefined, buildServingCluster("real"), [BEFORE, other])).toBe(BEFORE);
+});
