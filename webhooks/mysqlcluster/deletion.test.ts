@@ -42,7 +42,24 @@ test("reports that volumes are deleted if requested, but backups are kept", asyn
   const cluster = buildRetailCluster({ instances: 1, deletion: { volumes: "delete" } });
   expect(await reviewDeletion(cluster, ...backups(1))).toEqual([
     "plan: delete: 1 instance and its volume; 1 backup is kept",
+    "plan: irreversible: commits made after the last backup copied the data are lost, because binary logs are not archived",
   ]);
+});
+
+test.each([
+  [
+    "the last backup",
+    { volumes: "delete" },
+    false,
+    /after the last backup \(completed at 2026-11-21T02:30:00Z\)/,
+  ],
+  ["the final backup", { volumes: "delete", finalBackup: true }, false, /after the final backup has copied/],
+  ["nothing if binary logs are archived", { volumes: "delete" }, true, /^$/],
+  ["nothing if the volumes are kept", { volumes: "retain" }, false, /^$/],
+] as const)("as the start of the lost commits, names %s", async (_, deletion, enabled, expected) => {
+  const backup = { stores: [{ name: "disk", pvc: { claimName: "backups" } }], archive: { enabled } };
+  const cluster = buildRetailCluster({ deletion, backup }, { backup: { last: "2026-11-21T02:30:00Z" } });
+  expect((await reviewDeletion(cluster)).slice(1).join()).toMatch(expected);
 });
 
 test("announces a final backup, and requires a store for it", async () => {

@@ -1,4 +1,5 @@
 /** Rules and plan for deleting a cluster. */
+import { resolveArchiveSettings } from "../../api/kinds/archiveSettings";
 import { listDeletedVoterVolumes } from "../../api/kinds/members";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
@@ -27,11 +28,30 @@ export function reviewClusterDeletion(cluster: MySQLCluster, backups = 0): Valid
     ),
   );
   const stays = kept && `; ${kept} ${backups === 1 ? "is kept" : "are kept"}`;
-  if (usesEphemeralStorage(spec)) return [createPlanEntry([], `${verb}: ${count} with all data${stays}`)];
+  if (usesEphemeralStorage(spec))
+    return [
+      createPlanEntry([], `${verb}: ${count} with all data${stays}`),
+      ...planLostCommits(cluster, backups),
+    ];
   if (deletion.volumes === "retain")
     return [createPlanEntry([], `${verb}: ${count}; volumes${kept && ` and ${kept}`} are kept`), ...lost];
   const gone = instances === 1 ? "its volume" : "their volumes";
-  return [createPlanEntry([], `${verb}: ${count} and ${gone}${stays}`)];
+  return [createPlanEntry([], `${verb}: ${count} and ${gone}${stays}`), ...planLostCommits(cluster, backups)];
+}
+
+/**
+ * Says which commits go with the data, where backups could suggest that none do. With an archive, the
+ * controller archives the last commits first.
+ */
+function planLostCommits({ spec, status }: MySQLCluster, backups: number): ValidationProblem[] {
+  const { finalBackup } = applyClusterDefaults(spec).deletion;
+  const last = status?.backup?.last;
+  if (resolveArchiveSettings(spec) || (!finalBackup && last === undefined && backups === 0)) return [];
+  const since = finalBackup
+    ? "the final backup has copied the data"
+    : `the last backup${last === undefined ? "" : ` (completed at ${last})`} copied the data`;
+  const message = `irreversible: commits made after ${since} are lost, because binary logs are not archived`;
+  return [createPlanEntry([], message)];
 }
 
 /** Without a store for the final backup, the cluster could never be deleted. */

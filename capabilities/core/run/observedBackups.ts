@@ -32,8 +32,6 @@ export interface FinishedBackup {
   readonly key: string;
   readonly name: string;
   readonly endedMs: number;
-  /** The cluster ID when the backup started. Absent if it never started. */
-  readonly clusterId?: string;
   /** Name of its store; absent if it named none and never started. */
   readonly store?: string;
   /** The MySQL version of a physical backup. */
@@ -54,7 +52,7 @@ export interface BackupHistorySummary {
   readonly missingBaseCount?: number;
   /** The newest failure that no good backup to the same store has followed. */
   readonly failed?: FinishedBackup;
-  /** The last successful backup of a previous cluster ID, if the current data has none. */
+  /** The last successful backup of a former history, if the current data has none. */
   readonly former?: FinishedBackup;
   /** The last backup of a newer series than the primary's. */
   readonly tooNew?: FinishedBackup;
