@@ -3,11 +3,11 @@
  * transactions, despite failures of the archiver, the primary and the store. Replaying it over a backup with
  * the commands in docs/manual-restore.md must reproduce the cluster's data.
  */
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { ArchiverConfig, ArchiveSegment } from "../../../../api/wire/archive";
+import { formatSegmentNumber, type ArchiverConfig, type ArchiveSegment } from "../../../../api/wire/archive";
 import {
   containsGtidSet,
   formatGtidSet,
@@ -165,8 +165,19 @@ describe("binary log archive of a three-instance cluster", () => {
   });
 
   test("replays into a plain mysqld with the documented commands, giving the same rows, checksums and GTIDs", async () => {
-    expect(await archive.stop()).toBe(0);
     const primary = await cluster.waitForPrimary(LONG_WAIT);
+    // MySQL's defaults reject the function and the UPDATE, which changes 30 MB.
+    for (const statement of [
+      "CREATE FUNCTION app.one() RETURNS INT RETURN 1",
+      "CREATE TABLE app.wide (id INT PRIMARY KEY, value VARBINARY(1024))",
+      `INSERT INTO app.wide WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 999)
+        SELECT a.i * 30 + b.i, RANDOM_BYTES(1024) FROM n a JOIN n b ON b.i < 30`,
+      "UPDATE app.wide SET value = RANDOM_BYTES(1024)",
+    ]) {
+      await primary.sql(statement);
+      await waitUntilArchived(primary);
+    }
+    expect(await archive.stop()).toBe(0);
     const programs = join(cluster.directory, "programs");
     mkdirSync(programs);
     renameSync(writeMysqldWrapperScript(programs, cluster.install), join(programs, "mysqld"));
@@ -205,7 +216,37 @@ describe("binary log archive of a three-instance cluster", () => {
       const isUp = async () =>
         (await queryOnNewConnection({ socketPath: SOCKET, user: "root" }, "SELECT 1")).length === 1;
       await waitUntil("mysqld", isUp, 120_000);
-      run("replay", archive.folder);
+      // A user's shell does not stop at the first error.
+      const replay = () =>
+        spawnSync("bash", ["-c", readDocCommands("replay", "manual-restore.md").join("\n")], {
+          cwd: archive.folder,
+          env,
+          encoding: "utf8",
+        });
+      const unprivileged = {
+        sql: (text: string) => queryOnNewConnection({ socketPath: SOCKET, user: "root" }, text),
+      };
+      const inBackup = await readExecutedGtids(unprivileged);
+      const needed = archive.pieces.filter(({ gtids }) => !containsGtidSet(inBackup, parseGtidSet(gtids)));
+      const [first, middle] = [needed[0]!, needed.at(-2)!];
+      const getManifestName = ({ number }: ArchiveSegment) => `${formatSegmentNumber(number)}.json`;
+      const oldest = archive.pieces.filter(({ number }) => number <= first.number);
+      for (const [names, error] of [
+        [oldest.map(getManifestName), "in neither the backup nor the segments"],
+        [[getManifestName(middle)], `in neither the backup nor the segments: ${middle.gtids}`],
+        [[middle.data.replace(/\.zst$/, "")], "No such file"],
+      ] as const) {
+        const files = names.map((name) => join(archive.folder, name));
+        files.forEach((file) => renameSync(file, `${file}.away`));
+        expect(replay()).toMatchObject({
+          status: expect.toSatisfy((code) => code > 0),
+          stderr: expect.stringContaining(error),
+        });
+        expect(await readExecutedGtids(unprivileged)).toEqual(inBackup);
+        files.forEach((file) => renameSync(`${file}.away`, file));
+      }
+      const { status, stderr } = replay();
+      expect(status, stderr).toBe(0);
       // After the replay, mysqld enforces passwords.
       const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
       const restored = {
@@ -215,7 +256,10 @@ describe("binary log archive of a three-instance cluster", () => {
       const acknowledged = writers.flatMap(({ acks }) => acks.map(({ id }) => id));
       expect(acknowledged.length).toBeGreaterThan(100);
       expect(acknowledged.filter((id) => !rows.has(id))).toEqual([]);
-      const sum = "CHECKSUM TABLE app.ids";
+      const sum = "CHECKSUM TABLE app.ids, app.wide";
+      expect(await restored.sql("SELECT app.one() one, COUNT(*) total FROM app.wide")).toMatchObject([
+        { one: 1, total: 30_000 },
+      ]);
       expect(await restored.sql(sum)).toEqual(await primary.sql(sum));
       const { before = "" } = archive.pieces[0] ?? {};
       const all = unionGtidSets(parseGtidSet(before), collectArchivedGtids(archive.pieces));
