@@ -124,7 +124,7 @@ export class RestoreTestController {
       namespace: schedule.metadata.namespace,
       labels: { [LABEL.cluster]: name },
     });
-    const backup = chooseBackupToTest(schedule, cluster, backups);
+    const backup = chooseBackupToTest(schedule, cluster, backups, now);
     if (backup)
       return { ...status, current: { backup: backup.metadata.name, startTime: formatRfc3339(now) } };
     return buildWaitingTestStatus(

@@ -8,6 +8,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import type { RestoreTestRun } from "../../../api/kinds/restoreTest";
+import { getBackupDataTime } from "../../../api/plan/recoverableBackups";
 import type { RestoreTestConfig, RestoreTestResult } from "../../../api/wire/restoreTest";
 import type { KubeClient } from "../../../lib/kube/port";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
@@ -78,7 +79,10 @@ async function monitorJob(
 ): Promise<RestoreTestObservation> {
   const at = getRestoreTestJobRef(schedule, run);
   const { seen, pods } = await observeJob<RestoreTestResult>(kube, job, { at, now });
-  if (seen.is === "done") return { is: "restored", result: seen.result };
+  if (seen.is === "done") {
+    const backup = await readBackup({ kube, schedule, run });
+    return { is: "restored", result: seen.result, dataTime: backup && getBackupDataTime(backup) };
+  }
   if (seen.is === "failed") return { is: "failed", reason: "RestoreFailed", message: seen.why };
   await extendJobDeadline({ kube, now }, job, seen);
   // The Job names its ServiceAccount, so the store is not needed to find it.
@@ -89,11 +93,25 @@ async function monitorJob(
     : { is: "running", message: describeJobProgress(seen, `Testing backup ${run.backup}`) };
 }
 
+function readBackup({
+  kube,
+  schedule: {
+    metadata: { namespace },
+  },
+  run,
+}: Pick<RestoreTestContext, "kube" | "schedule" | "run">): Promise<MySQLBackup | undefined> {
+  return kube.get<MySQLBackup>({
+    apiVersion: API_VERSION,
+    kind: MYSQLBACKUP_KIND,
+    namespace,
+    name: run.backup,
+  });
+}
+
 async function createJob(context: RestoreTestContext): Promise<RestoreTestObservation> {
   const { kube, settings, schedule, cluster, run } = context;
   const { namespace } = schedule.metadata;
-  const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, name: run.backup };
-  const backup = await kube.get<MySQLBackup>(ref);
+  const backup = await readBackup(context);
   if (!backup) return { is: "failed", reason: "NotStarted", message: "The MySQLBackup was deleted." };
   const source = await resolveRestoreSource(kube, run, { cluster, asking: namespace });
   if ("waitsFor" in source) return { is: "waiting", waitsFor: source.waitsFor };

@@ -3,6 +3,14 @@ import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { isDatedInFuture } from "../../../api/plan/recoverable";
+import {
+  describeBackupResource,
+  isBackupAvailable,
+  isBackupOfCluster,
+  isOfFormerHistory,
+  sortBackupsNewestFirst,
+} from "../../../api/plan/recoverableBackups";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 
 const getEndTimeMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
@@ -23,16 +31,20 @@ export function chooseBackupToTest(
   { spec: { template = {} } }: MySQLBackupSchedule,
   cluster: MySQLCluster,
   backups: readonly MySQLBackup[],
+  now: Date,
 ): MySQLBackup | undefined {
+  // Without an ID, no backup is known to belong to the current data.
+  if (!cluster.status?.clusterId) return undefined;
   const store = template.store ?? getDefaultStore(cluster);
-  return backups
-    .filter(
-      ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.phase === "Succeeded",
-    )
-    .filter(({ status }) => status?.path?.startsWith(`${cluster.status?.clusterId}/`))
-    .filter((backup) => getRecordedBackupStore(backup).name === store)
-    .filter(({ spec }) => buildContentKey(spec) === buildContentKey(template))
-    .sort((a, b) => getEndTimeMs(b) - getEndTimeMs(a))[0];
+  const matching = sortBackupsNewestFirst(
+    backups
+      .filter((one) => isBackupAvailable(one) && isBackupOfCluster(one, cluster))
+      .filter((one) => one.status?.path !== undefined && !isOfFormerHistory(one, cluster))
+      .filter((one) => getRecordedBackupStore(one).name === store)
+      .filter(({ spec }) => buildContentKey(spec) === buildContentKey(template)),
+  );
+  // A backup that a wrong clock has dated ahead must not hide the ones taken after it.
+  return matching.find((one) => !isDatedInFuture(describeBackupResource(one), now)) ?? matching[0];
 }
 
 /** Returns whether the archive should continue from the backup. If it should and does not, the test fails. */

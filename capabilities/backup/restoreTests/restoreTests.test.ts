@@ -168,6 +168,47 @@ test("ignores backups that failed, hold former data, or have another store or me
 });
 
 test.each([
+  [
+    "of the original, in a copy of the cluster",
+    { annotations: { [ANNOTATION.backupWriter]: "original-uid" } },
+    {},
+  ],
+  ["from before the current timeline", {}, { timelineStarts: ["2026-11-21T11:00:00Z"] }],
+])("does not test a backup %s", async (_, metadata, backup) => {
+  const cluster = world.cluster();
+  world.kube.put({
+    ...cluster,
+    metadata: { ...cluster.metadata, ...metadata },
+    status: { ...cluster.status, backup },
+  } as MySQLCluster);
+  await applySchedule();
+  expect(readStatus()?.message).toContain("Waiting for a successful backup");
+});
+
+test("tests the backup with the newest data, and not one that ended later or is dated in the future", async () => {
+  putBackup("slow", 1, {}, { startTime: "2026-11-20T12:00:00Z", dataTime: "2026-11-20T13:00:00Z" });
+  putBackup("ahead", -720);
+  await applySchedule();
+  expect(readStatus()?.current?.backup).toBe("latest");
+});
+
+const FALSE_ASSERTION = { reason: "AssertionFailed", message: "It is false." };
+
+test.each([
+  ["a success", PASSED, `${PASSED.restoredTo}, the last archived commit`],
+  ["a failure", { ...PASSED, fault: FALSE_ASSERTION }, `${PASSED.restoredTo}, the last archived commit`],
+  [
+    "a failure without binary logs",
+    { recoverySeconds: 1, fault: FALSE_ASSERTION },
+    "2026-11-21T02:00:00.000Z, the time of the backup's data",
+  ],
+])("states the recovery point of %s", async (_, result, point) => {
+  await applySchedule();
+  await finishJob(result);
+  expect(readStatus()?.lastResult?.message).toContain(`. The recovery point was ${point}.`);
+});
+
+test.each([
   ["a dump", 1, { method: "dump" }, {}],
   ["a backup in another store", 1, { store: "disk" }, { store: OTHER_STORE }],
   ["a backup from before the recovery window", 500, {}, {}],

@@ -72,7 +72,12 @@ export type RestoreTestObservation =
   | { readonly is: "waiting"; readonly waitsFor: string }
   | { readonly is: "running"; readonly message: string }
   | { readonly is: "failed"; readonly reason: "NotStarted" | "RestoreFailed"; readonly message: string }
-  | { readonly is: "restored"; readonly result: RestoreTestResult };
+  | {
+      readonly is: "restored";
+      readonly result: RestoreTestResult;
+      /** The time of the backup's data, which is the recovery point unless binary logs were replayed. */
+      readonly dataTime?: string | undefined;
+    };
 
 export const buildWaitingTestStatus = (status: RestoreTestStatus, waitsFor: string): RestoreTestStatus => ({
   ...status,
@@ -97,9 +102,12 @@ export function buildObservedTestStatus(
   };
   if (seen.is === "failed") return fail(seen);
   const { fault, recoverySeconds, restoredTo } = seen.result;
-  if (fault) return fail(fault);
-  const logs = restoredTo === undefined ? "without binary logs" : `and the binary logs up to ${restoredTo}`;
-  const message = `The restore test passed: backup ${backup} ${logs} took ${recoverySeconds} s to restore.`;
+  const point = restoredTo ?? seen.dataTime;
+  const source = restoredTo === undefined ? "the time of the backup's data" : "the last archived commit";
+  const pointNote = point === undefined ? "" : ` The recovery point was ${point}, ${source}.`;
+  if (fault) return fail({ reason: fault.reason, message: `${ensureFullStop(fault.message)}${pointNote}` });
+  const logs = restoredTo === undefined ? "without binary logs" : "and the binary logs";
+  const message = `The restore test passed: backup ${backup} ${logs} took ${recoverySeconds} s to restore.${pointNote}`;
   return {
     ...finished,
     lastResult: { reason: "Succeeded", message, endTime },
