@@ -175,7 +175,7 @@ export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions):
   return buildJob(inputWithKeyring, settings, {
     ...(graceSeconds !== undefined && { graceSeconds }),
     cluster,
-    ...addStoreVolumeAffinity(input.store, affinity),
+    ...addStoreVolumeAffinity(input.store, affinity, cluster),
     options: inheritMemberPodOptions(cluster, pod),
     // The store's ServiceAccount takes precedence because it carries the workload identity.
     account: {

@@ -1,5 +1,6 @@
 /** Tests the affinity of pods that share a ReadWriteOnce store volume. */
 import { expect, test } from "vitest";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { addStoreVolumeAffinity } from "./sameNode";
 
 const place = { place: {}, oneNode: "backups" };
@@ -14,7 +15,7 @@ const member = {
 
 test("requires co-location with the store's other pods when the pod has no other affinity", () => {
   const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term] };
-  expect(addStoreVolumeAffinity(place)).toEqual({ affinity: { podAffinity } });
+  expect(addStoreVolumeAffinity(place)).toMatchObject({ affinity: { podAffinity } });
 });
 
 test("only prefers co-location with the store's other pods when the pod must run next to a member", () => {
@@ -27,4 +28,27 @@ test("only prefers co-location with the store's other pods when the pod must run
 
 test("adds no affinity for a store that many nodes can mount", () => {
   expect(addStoreVolumeAffinity({ place: {} })).toEqual({});
+});
+
+const listPreferences = (spec: Parameters<typeof buildSampleCluster>[0]) =>
+  addStoreVolumeAffinity(place, undefined, buildSampleCluster(spec)).affinity?.podAffinity
+    ?.preferredDuringSchedulingIgnoredDuringExecution;
+
+test("prefers a member's node, so that an in-place restore can mount a node-local store volume", () => {
+  expect(listPreferences({})).toMatchObject([
+    {
+      podAffinityTerm: {
+        labelSelector: { matchLabels: { "porpoise.dev/cluster": "shop" } },
+        topologyKey: "kubernetes.io/hostname",
+      },
+    },
+  ]);
+});
+
+test.each([
+  { antiAffinity: "required" as const },
+  { topologyKey: "topology.kubernetes.io/zone" },
+  { nodeSelector: { pool: "backups" } },
+])("does not prefer a member's node when the backup pods are placed with %o", (pod) => {
+  expect(listPreferences({ backup: { job: { pod } } })).toBeUndefined();
 });

@@ -3,9 +3,12 @@
  * nodes, the second pod would have to wait for the first. Pure.
  */
 import { createHash } from "node:crypto";
-import type { V1Affinity, V1PodAffinityTerm } from "@kubernetes/client-node";
+import type { V1Affinity, V1PodAffinityTerm, V1WeightedPodAffinityTerm } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { ResolvedBackupStore } from "./stores";
+
+type ClusterView = Pick<MySQLCluster, "metadata" | "spec">;
 
 /** A claim's name can exceed this limit. */
 const MAX_LABEL_VALUE_LENGTH = 63;
@@ -19,6 +22,25 @@ export const buildStoreClaimLabel = ({ oneNode }: ResolvedBackupStore): Record<s
   oneNode === undefined ? {} : { [LABEL.claim]: toLabelValue(oneNode) };
 
 /**
+ * The first pod binds a node-local volume to its node for good, and an in-place restore must mount that volume
+ * together with a member's. A user who places the backup pods has chosen other nodes. A pod that belongs to no
+ * cluster, such as a store's health check, prefers the members of any.
+ */
+function preferMemberNodes(cluster: ClusterView | undefined): V1WeightedPodAffinityTerm[] {
+  const { affinity, nodeSelector, topologyKey, antiAffinity } = cluster?.spec.backup?.job?.pod ?? {};
+  const avoidsMembers = antiAffinity === undefined ? topologyKey !== undefined : antiAffinity !== "none";
+  if (avoidsMembers || affinity !== undefined || nodeSelector !== undefined) return [];
+  const labelSelector = {
+    matchLabels: {
+      ...(cluster && { [LABEL.cluster]: cluster.metadata.name }),
+      [LABEL.component]: "instance",
+    },
+    matchExpressions: [{ key: LABEL.pool, operator: "DoesNotExist" }],
+  };
+  return [{ weight: 50, podAffinityTerm: { labelSelector, topologyKey: "kubernetes.io/hostname" } }];
+}
+
+/**
  * Kubernetes schedules the first such pod anywhere, provided that it matches all of its own affinity terms. A
  * pod that must also run next to another pod could never be the first, so for it the store affinity is only
  * preferred.
@@ -26,6 +48,7 @@ export const buildStoreClaimLabel = ({ oneNode }: ResolvedBackupStore): Record<s
 export function addStoreVolumeAffinity(
   place: ResolvedBackupStore,
   affinity?: V1Affinity,
+  cluster?: ClusterView,
 ): { readonly affinity?: V1Affinity } {
   if (place.oneNode === undefined) return affinity ? { affinity } : {};
   const { podAffinity = {} } = affinity ?? {};
@@ -35,9 +58,15 @@ export function addStoreVolumeAffinity(
     labelSelector: { matchLabels: buildStoreClaimLabel(place) },
     topologyKey: "kubernetes.io/hostname",
   };
+  const members = preferMemberNodes(cluster);
   const own =
     required.length === 0
-      ? { requiredDuringSchedulingIgnoredDuringExecution: [term] }
+      ? {
+          requiredDuringSchedulingIgnoredDuringExecution: [term],
+          ...(members.length > 0 && {
+            preferredDuringSchedulingIgnoredDuringExecution: [...preferred, ...members],
+          }),
+        }
       : {
           preferredDuringSchedulingIgnoredDuringExecution: [
             ...preferred,

@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { V1NodeList } from "@kubernetes/client-node";
 import { afterAll, beforeAll, expect } from "vitest";
 import { getBackupSizeBytes, type MySQLBackup } from "../../../../api/kinds/mysqlbackup";
 import { applyManifests, kubectlJson } from "../../../../sandbox/kube";
@@ -41,11 +40,8 @@ beforeAll(async () => {
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "5Gi" } } };
   const metadata = { name: "backups", namespace };
   await applyManifests([{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec }]);
-  // The sandbox's volumes are local, and an in-place restore mounts both the store and the data volume.
-  const nodes = await kubectlJson<V1NodeList>(["get", "nodes"]);
-  const node = nodes.items.find((one) => (one.spec?.taints ?? []).length === 0);
+  // The sandbox's volumes are local, so the in-place restore needs the store's volume on the member's node.
   await applyCluster(SHOP, {
-    pod: { nodeSelector: { "kubernetes.io/hostname": node?.metadata?.name } },
     instances: 1,
     backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
   });
@@ -94,7 +90,7 @@ clusterTest(
     });
     await run("kubectl delete mysqlbackup changes --wait=false");
     expect(await waitUntilInUse("changes")).toContain("the restore in pod undo-");
-    await run(...restoreCommands.slice(-1));
+    expect(await run(...restoreCommands.slice(-1))).toContain("AwaitingConclusion");
     await waitForClusterMembers(SHOP, { members: ["shop-0"] }, RESTORE_TIMEOUT_MS);
     expect(await readRows(SHOP)).toEqual(expected);
 
