@@ -17,20 +17,28 @@ import type { BackupObjectStore, StoredObject } from "../store/store";
 /** Keeps a result within the size of a termination message. */
 const MAX_PATHS_REPORTED = 5;
 
+const isFullData = (key: string): boolean => /\/data\.[^/]+$/.test(key);
+const mayBeOfDifferential = (key: string): boolean =>
+  /\/changes\.[^/]+$|\/base\/[^/]+\/manifest\.json$/.test(key);
+
 interface Dependency {
   readonly path: string;
   readonly basePath: string;
 }
 
-/** Manifests are not validated, so that a differential backup in a later format still protects its base. */
+/**
+ * Manifests are read by name, in case the listing omits one. They are not validated, so that a differential backup
+ * in a later format still protects its base.
+ */
 async function readDependencies(
   store: BackupObjectStore,
   objects: readonly StoredObject[],
 ): Promise<Dependency[]> {
-  const keys = new Set(objects.map(({ key }) => key));
+  const paths = objects.filter(({ key }) => mayBeOfDifferential(key)).map(({ key }) => getParentFolder(key));
+  const full = new Set(objects.filter(({ key }) => isFullData(key)).map(({ key }) => getParentFolder(key)));
   const found: Dependency[] = [];
-  for (const path of extractBackupPaths([...keys])) {
-    if (!keys.has(joinObjectKey(path, formatChangesPartName(0)))) continue;
+  for (const path of [...new Set(paths)].sort()) {
+    if (full.has(path)) continue;
     const manifest = tryParseJson((await readManifestText(store, path)) ?? "");
     const base = isJsonObject(manifest) ? manifest["base"] : undefined;
     if (isJsonObject(base) && isNonEmptyString(base["name"]))
@@ -45,8 +53,8 @@ export async function deleteBackupUnlessNeeded(
   path: string,
 ): Promise<StoreDeleteResult> {
   const neighbours = await listStoreObjects(store, getParentFolder(path));
-  const hasFullData = neighbours.some(({ key }) => key.startsWith(joinObjectKey(path, "data.")));
-  const dependencies = hasFullData ? await readDependencies(store, neighbours) : [];
+  const isDifferential = neighbours.some(({ key }) => key === joinObjectKey(path, formatChangesPartName(0)));
+  const dependencies = isDifferential ? [] : await readDependencies(store, neighbours);
   const neededBy = dependencies.filter(({ basePath }) => basePath === path).map((one) => one.path);
   if (neededBy.length > 0) return { neededBy: neededBy.slice(0, MAX_PATHS_REPORTED) };
   await deleteStoredBackup(store, path);

@@ -128,7 +128,10 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
           if (shallow) break;
         }
       } else if (key.startsWith(prefix)) {
-        const found = await lstat(join(this.root, key)).catch(() => undefined);
+        const found = await lstat(join(this.root, key)).catch((error: unknown) => {
+          // Any other error would make an object that exists look deleted.
+          if (!isCode(error, "ENOENT")) throw error;
+        });
         if (found) yield { key, bytes: found.size, storedAt: found.mtime };
       }
     }

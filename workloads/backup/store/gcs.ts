@@ -21,7 +21,7 @@ import { WorkloadIdentityError, describeGoogleIdentitySource } from "./identity"
 import { splitIntoUploadParts, sendUploadParts } from "./multipart";
 import { classifyStoreError, getErrorHttpStatus, isProxyFailure, type StoreErrorCategory } from "./problems";
 import { StoreRequestRunner, type SdkAbortOptions } from "./requests";
-import { buildFolderEntry, type ListOptions, type StoredObject } from "./store";
+import { buildFolderEntry, createIncompleteListingError, type ListOptions, type StoredObject } from "./store";
 
 const SCOPE = "https://www.googleapis.com/auth/devstorage.read_write";
 const GOOGLE = "https://storage.googleapis.com";
@@ -183,10 +183,12 @@ export class GcsBackend implements ObjectStoreBackend {
       const { data } = await this.requests.send((abortOptions) =>
         this.call<Listing>({ ...abortOptions, url: this.objects, params }),
       );
+      // The library returns a body that is not valid JSON as a string.
+      if (typeof data !== "object" || data === null) throw createIncompleteListingError(this.place);
       for (const { name, size, updated } of data.items ?? [])
         yield { key: name, bytes: Number(size), storedAt: new Date(updated) };
       yield* (data.prefixes ?? []).map(buildFolderEntry);
-      next = data.nextPageToken;
+      next = data.nextPageToken || undefined;
     } while (next !== undefined);
   }
 

@@ -37,7 +37,7 @@ import {
 } from "./multipart";
 import { collectErrorCodes, classifyStoreError, isProxyFailure, type StoreErrorCategory } from "./problems";
 import { StoreRequestRunner } from "./requests";
-import { buildFolderEntry, type ListOptions, type StoredObject } from "./store";
+import { buildFolderEntry, createIncompleteListingError, type ListOptions, type StoredObject } from "./store";
 
 const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   NoSuchKey: "no object",
@@ -244,7 +244,10 @@ export class S3Backend implements ObjectStoreBackend {
         if (key !== undefined) yield { key, bytes, storedAt };
       for (const { Prefix: key } of response.CommonPrefixes ?? [])
         if (key !== undefined) yield buildFolderEntry(key);
-      next = response.NextContinuationToken;
+      next = response.NextContinuationToken || undefined;
+      // The SDK turns any other document, such as a proxy's error page, into an empty listing.
+      if (next === undefined && response.IsTruncated !== false)
+        throw createIncompleteListingError(this.place);
     } while (next !== undefined);
   }
 

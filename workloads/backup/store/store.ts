@@ -14,7 +14,10 @@ export interface BackupObjectStore {
   putIfAbsent(key: string, body: Buffer): Promise<boolean>;
   /** The stream fails if the object cannot be read to its end. @throws ObjectNotFoundError */
   get(key: string): Promise<Readable>;
-  /** Lists the keys that start with `prefix`, in no particular order. The prefix need not end at a slash. */
+  /**
+   * Lists the keys that start with `prefix`, in no particular order. The prefix need not end at a slash. A listing
+   * that cannot be completed fails, because deletions depend on it.
+   */
   list(prefix: string, options?: ListOptions): AsyncIterable<StoredObject>;
   /**
    * Deletes in order, several at a time, and stops after a failure. Missing objects are ignored.
@@ -41,6 +44,11 @@ export interface StoredObject {
 
 /** The message gives the cause and remedy, and contains no secrets. */
 export class StoreError extends Error {}
+
+export const createIncompleteListingError = (place: string): StoreError =>
+  new StoreError(
+    `${place} returned an incomplete listing. Check that the endpoint is the store itself, and that no proxy alters its responses`,
+  );
 
 /** A retention policy or hold prevents an object from being overwritten or deleted. */
 export class RetentionPolicyError extends StoreError {}
