@@ -3,10 +3,10 @@ import type { ArchiveGap } from "../wire/archiveState";
 import type { ArchiveCheckpoint } from "../wire/archive";
 import type { CommitStamp } from "../wire/timeline";
 import { containsGtidSet, parseGtidSet, type GtidText } from "../mysql/gtid";
+import { isDurable, selectLastBackups, type RecoverableBackup } from "./recoverable";
 
-/** A full backup in the same store as the binary log archive. */
-export interface BaseBackup {
-  readonly path: string;
+/** A physical backup or a snapshot in the same store as the binary log archive. */
+export interface BaseBackup extends Omit<RecoverableBackup, "begunAt"> {
   readonly gtids: GtidText;
   /** Defaults to `endedAt`. */
   readonly begunAt?: string;
@@ -21,11 +21,13 @@ export interface BinlogArchiveOutline {
   readonly startedAt?: string;
   /** Oldest first. */
   readonly gaps: readonly ArchiveGap[];
+  /** The segments that the store has lost, oldest first. */
+  readonly holes?: readonly ArchiveGap[];
   readonly reached?: ArchiveCheckpoint;
 }
 
 export interface RecoveryWindow {
-  /** Start and end of the latest gap-free range. Absent if point-in-time recovery is not possible. */
+  /** Start and end of the latest gap-free range that pruning keeps. Absent if there is none. */
   readonly from?: string;
   readonly to?: string;
   /** The latest gap that no backup covers. */
@@ -34,7 +36,7 @@ export interface RecoveryWindow {
   readonly needs: readonly string[];
 }
 
-const containsTransactions = (base: BaseBackup, gtids: GtidText): boolean =>
+export const containsTransactions = (base: BaseBackup, gtids: GtidText): boolean =>
   containsGtidSet(parseGtidSet(base.gtids), parseGtidSet(gtids));
 
 const parseTimeMs = (text: string): number => Date.parse(text);
@@ -45,19 +47,46 @@ export const backupStartedAfter = (
   startedAt: string | undefined,
 ): boolean => startedAt === undefined || parseTimeMs(begunAt ?? endedAt) >= parseTimeMs(startedAt);
 
+/** The last transaction is dated by the primary, so a Job with a slow clock cannot make a backup seem old. */
+export const backupEndedBy = ({ endedAt, lastTransaction }: BaseBackup, time: Date): boolean =>
+  [endedAt, lastTransaction?.committedAt ?? endedAt].every((one) => parseTimeMs(one) <= time.getTime());
+
+export const sortByEndTime = <B extends BaseBackup>(bases: readonly B[]): B[] =>
+  [...bases].sort((a, b) => parseTimeMs(a.endedAt) - parseTimeMs(b.endedAt));
+
+/** Returns the newest durable backup, whatever its timeline. If a wrong clock leaves doubt, there are several. */
+export function selectLastDurableBases(bases: readonly BaseBackup[], now: Date): readonly BaseBackup[] {
+  const described = bases.map((base) => ({ ...base, begunAt: base.begunAt ?? base.endedAt, base }));
+  return [...selectLastBackups(described.filter(isDurable), now)].map(({ base }) => base);
+}
+
+/** Returns all gaps in order. The `after` of a gap is absent if nothing leads up to it. */
+function mergeHolesIntoGaps({ gaps, holes = [] }: BinlogArchiveOutline): readonly ArchiveGap[] {
+  const all = [...holes, ...gaps].sort((a, b) => a.number - b.number);
+  const findHole = (gap: ArchiveGap | undefined): ArchiveGap | undefined =>
+    gap && holes.find(({ firstMissing = 0, number }) => firstMissing <= gap.number && gap.number <= number);
+  return all.map((gap, at) => {
+    const hole = findHole(gap);
+    if (hole === undefined) return gap;
+    return { ...gap, after: hole === findHole(all[at - 1]) ? undefined : hole.after };
+  });
+}
+
 /**
  * Computes the recoverable time range and the backups that it depends on. Recovery needs a backup that
  * finished before the target, and every segment since. The newest backup that finished by `since` covers all
  * later times up to the next gap. After a gap, coverage resumes with the oldest backup that contains the
- * missing transactions.
+ * missing transactions. The range starts earlier if the last durable backup does.
  */
 export function computeRecoveryWindow(
   bases: readonly BaseBackup[],
   outline: BinlogArchiveOutline,
   since: Date,
 ): RecoveryWindow {
-  const { begins, gaps, reached } = outline;
-  const byAge = [...bases].sort((a, b) => parseTimeMs(a.endedAt) - parseTimeMs(b.endedAt));
+  const { begins, reached } = outline;
+  const gaps = mergeHolesIntoGaps(outline);
+  const byAge = sortByEndTime(bases);
+  const durable = selectLastDurableBases(bases, new Date(reached?.at ?? since));
   const forkBefore = (stretch: number): ArchiveGap | undefined =>
     gaps
       .slice(0, stretch)
@@ -66,27 +95,31 @@ export function computeRecoveryWindow(
   const basesOf = (stretch: number): readonly BaseBackup[] =>
     byAge.filter((base) => backupStartedAfter(base, forkBefore(stretch)?.until ?? outline.startedAt));
   const ends = [...gaps.map(({ after }) => after), reached?.at];
-  const stretches = ends.map((to, at) => {
+  const stretches = ends.flatMap((to, at) => {
+    if (to === undefined) return [];
     const lost = gaps[at - 1]?.gtids ?? begins;
-    const coversRange = (base: BaseBackup): boolean =>
-      to !== undefined && parseTimeMs(base.endedAt) <= parseTimeMs(to) && containsTransactions(base, lost);
-    return { to, leading: basesOf(at).filter(coversRange) };
+    const leading = basesOf(at).filter(
+      (base) => parseTimeMs(base.endedAt) <= parseTimeMs(to) && containsTransactions(base, lost),
+    );
+    const covering = leading.filter((base) => backupEndedBy(base, since)).at(-1) ?? leading[0];
+    if (covering === undefined) return [];
+    const first = leading.find((base) => base === covering || durable.includes(base)) ?? covering;
+    return [{ to, needed: [first, covering] }];
   });
-  const last = stretches.filter(({ leading }) => leading.length > 0).at(-1);
+  const last = stretches.at(-1);
   // No new backup can close a gap in an earlier timeline.
+  const currentFork = forkBefore(gaps.length);
   const open = gaps
-    .filter(({ number }) => number >= (forkBefore(gaps.length)?.number ?? 0))
+    .slice(currentFork ? gaps.indexOf(currentFork) : 0)
     .filter(({ gtids }) => !basesOf(gaps.length).some((base) => containsTransactions(base, gtids)))
     .at(-1);
   const needed = stretches
-    .filter(({ to }, at) => at === gaps.length || (to !== undefined && parseTimeMs(to) >= since.getTime()))
-    .flatMap(({ leading }) => {
-      const old = leading.filter(({ endedAt }) => parseTimeMs(endedAt) <= since.getTime());
-      return old.at(-1) ?? leading[0] ?? [];
-    });
+    .filter((stretch) => stretch === last || parseTimeMs(stretch.to) >= since.getTime())
+    .flatMap((stretch) => stretch.needed);
+  const hole = open && outline.holes?.find(({ number }) => number === open.number && !open.fork);
   return {
-    ...(last && { from: last.leading[0]?.endedAt, to: last.to }),
-    ...(open && { gap: open }),
+    ...(last && { from: last.needed[0]?.endedAt, to: last.to }),
+    ...(open && { gap: hole ?? open }),
     needs: [...new Set(needed.map(({ path }) => path))],
   };
 }

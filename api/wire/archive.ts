@@ -46,7 +46,10 @@ export interface ArchiveSegment {
    * the gap.
    */
   readonly lost?: GtidText;
-  /** All gaps so far, including this segment's, oldest first. Absent if there are none. */
+  /**
+   * The gaps among the stored segments, including this segment's, and every fork so far. Oldest first, and absent
+   * if there are none.
+   */
   readonly gaps?: readonly ArchiveGap[];
   /** Absent in timeline 1. */
   readonly timeline?: ArchiveTimeline;
@@ -92,6 +95,7 @@ export interface ArchiverConfig {
   readonly store: BackupStoreConfig;
   /** The file with the encryption key as 64 hexadecimal digits. Absent if the archive is not encrypted. */
   readonly key?: string;
+  /** The cluster's folder in the store, which differs from its ID if the cluster is a copy. */
   readonly clusterId: string;
   /** The primary's Service. */
   readonly source: ServerAddress & {
@@ -99,6 +103,11 @@ export interface ArchiverConfig {
     readonly isEveryone?: true;
     /** The certificate must match the host name, because the CA also signs for other servers. */
     readonly isNamed?: true;
+    /**
+     * The host is one member of a cluster that is closed for its deletion. It is read although it is
+     * read-only, because no later primary can discard its transactions.
+     */
+    readonly isClosed?: true;
   };
   /**
    * Hosts that resolve to all members. They are searched for binary logs that a recently cloned primary does

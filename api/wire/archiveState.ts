@@ -22,8 +22,9 @@ export const BACKUP_POLL_INTERVAL_MS = 60_000;
 
 /** The problem becomes part of a condition's message. */
 const MAX_PROBLEM_LENGTH = 1_000;
+const MAX_REQUEST_LENGTH = 64;
 
-const timestamp = custom<string>(
+export const timestampSchema = custom<string>(
   (value) => typeof value === "string" && /^\d{4}-\d\d-\d\dT/.test(value) && !Number.isNaN(Date.parse(value)),
   mustBeMessage("a timestamp"),
 );
@@ -37,16 +38,22 @@ export type TimelineForkCause = (typeof FORK_CAUSES)[number];
 
 /**
  * A gap in the archive: the members purged these transactions before they were archived, the history forked,
- * or the encryption key changed. Only a backup that contains all of them bridges the gap.
+ * the encryption key changed, or the store lost segments. Only a backup that contains all of them bridges the
+ * gap.
  */
 const ARCHIVE_GAP = objectSchema({
   gtids: stringSchema,
   /** The last archived time before the gap. Absent if nothing had been archived. */
-  after: maybe(timestamp),
+  after: maybe(timestampSchema),
   /** When archiving resumed. */
-  until: timestamp,
+  until: timestampSchema,
   /** The number of the first segment after the gap. */
   number: countSchema,
+  /**
+   * Marks a hole: the segments from this number up to `number` were archived, but are missing or damaged. A hole
+   * is never recorded in a segment, because it ends when its objects are put back.
+   */
+  firstMissing: maybe(countSchema),
   /** No transactions are missing, but encryption was enabled, disabled or switched to another key here. */
   isOtherKey: trueOrAbsentSchema,
   /** A new timeline starts at `until`. Only a backup that began after that closes the gap. */
@@ -60,12 +67,12 @@ export type ArchiveGap = InferMessage<typeof ARCHIVE_GAP>;
  */
 export const ARCHIVE_STATE_SCHEMA = objectSchema({
   /** The start and end of the continuous recovery window. Absent if there is none yet. */
-  from: maybe(timestamp),
-  to: maybe(timestamp),
+  from: maybe(timestampSchema),
+  to: maybe(timestampSchema),
   /** When this state was recorded. */
-  at: timestamp,
+  at: timestampSchema,
   /** The commit time of the newest archived transaction. Nothing changed between then and `to`. */
-  lastCommit: maybe(timestamp),
+  lastCommit: maybe(timestampSchema),
   /** The transactions that the archiver no longer needs to read. Releases up to 0.3.0 omit this. */
   gtids: fallback(maybe(gtidSetSchema), undefined),
   /** The total size of all segments. */
@@ -82,6 +89,15 @@ export const ARCHIVE_STATE_SCHEMA = objectSchema({
   ),
   /** The most recent gap that no backup bridges. */
   gap: fallback(maybe(ARCHIVE_GAP), undefined),
+  /** The most recent hole that makes part of the `keep` period unrestorable, even if a backup bridges it. */
+  hole: fallback(maybe(ARCHIVE_GAP), undefined),
+  /** The archive is much longer than `keep`: it starts at `since`, for the sake of this backup or folder. */
+  overdue: fallback(
+    maybe(objectSchema({ since: timestampSchema, path: truncatedStringSchema(MAX_PROBLEM_LENGTH) })),
+    undefined,
+  ),
+  /** Identifies the archiver's request to delete segments, until the controller has answered (archiveHolds.ts). */
+  pruneRequest: fallback(maybe(truncatedStringSchema(MAX_REQUEST_LENGTH)), undefined),
   /**
    * The paths of the backups that the recovery window needs, which must not be deleted. Absent if not known
    * yet.
@@ -91,6 +107,6 @@ export const ARCHIVE_STATE_SCHEMA = objectSchema({
    * When each timeline after the first started, oldest first. Absent if not known yet. Releases up to 0.4.0
    * omit this.
    */
-  timelineStarts: fallback(maybe(listSchema(timestamp)), undefined),
+  timelineStarts: fallback(maybe(listSchema(timestampSchema)), undefined),
 });
 export type ArchiveState = InferMessage<typeof ARCHIVE_STATE_SCHEMA>;

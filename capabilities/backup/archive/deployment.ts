@@ -3,8 +3,9 @@ import type { V1Deployment } from "@kubernetes/client-node";
 import { MYSQL_ADMIN_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import type { ArchiverConfig } from "../../../api/wire/archive";
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
+import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
-import { resourceNames } from "../../../api/kinds/names";
+import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import {
@@ -48,6 +49,8 @@ export interface ArchiverDeploymentInput {
   readonly isCertified?: boolean;
   /** Temporarily scales the Deployment to zero. */
   readonly isAside?: boolean;
+  /** The instance to read instead of the primary, while the cluster is closed for its deletion. */
+  readonly closedSource?: string;
 }
 
 /**
@@ -57,28 +60,34 @@ export interface ArchiverDeploymentInput {
 export const getArchiverAccountName = ({ metadata: { name, uid } }: DefaultedCluster): string =>
   buildJobName({ name: resourceNames.archive(name), uid });
 
-export function buildArchiverCommand({
+function buildSource({
   cluster,
-  clusterId,
-  asked,
-  place,
   isCertified,
-}: ArchiverDeploymentInput): BackupCommandInput {
+  closedSource,
+}: ArchiverDeploymentInput): ArchiverConfig["source"] {
+  const { name: c, namespace } = cluster.metadata;
+  const members = `${resourceNames.instancesService(c)}.${namespace}.svc`;
+  if (closedSource !== undefined)
+    return {
+      host: buildInstanceHostname(c, closedSource, namespace),
+      port: isCertified ? MYSQL_ADMIN_PORT : MYSQL_PORT,
+      isClosed: true,
+    };
+  if (isCertified) return { host: members, port: MYSQL_ADMIN_PORT, isEveryone: true };
+  return {
+    host: `${resourceNames.primaryService(c)}.${namespace}.svc`,
+    port: getServiceMysqlPort(cluster.spec.services.primary),
+  };
+}
+
+export function buildArchiverCommand(input: ArchiverDeploymentInput): BackupCommandInput {
+  const { cluster, clusterId, asked, place, isCertified } = input;
   const { name: c, namespace } = cluster.metadata;
   const config: ArchiverConfig = {
     store: buildStoreConfig(place.place),
     ...(cluster.spec.backup?.encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
-    clusterId,
-    source: isCertified
-      ? {
-          host: `${resourceNames.instancesService(c)}.${namespace}.svc`,
-          port: MYSQL_ADMIN_PORT,
-          isEveryone: true,
-        }
-      : {
-          host: `${resourceNames.primaryService(c)}.${namespace}.svc`,
-          port: getServiceMysqlPort(cluster.spec.services.primary),
-        },
+    clusterId: getBackupFolder(cluster, clusterId),
+    source: buildSource(input),
     members: [
       {
         host: `${resourceNames.instancesService(c)}.${namespace}.svc`,

@@ -19,7 +19,7 @@ function buildGapEvents({ before, after, observed }: ClusterStatusChange): reado
   const { state } = observed.archive ?? {};
   const isOver = was !== undefined && isArchiving(state) && !state?.gap;
   const message =
-    "A backup now follows the gap in the binary log archive. Point-in-time recovery is available from that backup onwards.";
+    "A backup now follows the gap in the binary log archive, or the gap has been filled. Point-in-time recovery is available again.";
   return isOver ? [{ reason: "ArchiveWhole", message }] : [];
 }
 

@@ -1,5 +1,6 @@
 /** Keeps the archiver pod running, allows it to report its state, and reads that state. */
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
+import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { hasExternalCertificate } from "../../core/cluster/clientCaBundle";
@@ -25,6 +26,8 @@ import { resolveArchiveStore } from "./store";
 import { parseArchiverState } from "./state";
 import { describePodOwner, findPodBlockedByArchiver } from "./yieldNode";
 import { applyArchiverIfViable } from "./preflight";
+import { answerPruneRequest } from "./holds";
+import { recordArchiveWarnings } from "./warnings";
 
 interface ArchiverObservation extends Pick<
   ObservedArchiver,
@@ -44,6 +47,7 @@ export const getArchiverDeploymentRef = ({ name }: Pick<ReconcileContext, "name"
 export async function ensureArchiver(
   context: ReconcileContext,
   asked: ArchiveSettings,
+  closedSource?: string,
 ): Promise<ArchiverObservation> {
   const { cluster, clusterId, applier, settings } = context;
   const stored = await readOwnedObject<Deployment>(context, getArchiverDeploymentRef(context));
@@ -60,7 +64,7 @@ export async function ensureArchiver(
   // exists.
   const isAside = !stored || needy !== undefined;
   const isCertified = presentsExternalCertificate(context);
-  const input = { cluster, clusterId, asked, place, isAside, isCertified };
+  const input = { cluster, clusterId, asked, place, isAside, isCertified, closedSource };
   const wanted = buildArchiverDeployment(input, settings);
   const { foreign, preflightProblem } = await applyArchiverIfViable(context, { stored, wanted }, pods);
   const made = stored ?? (await readOwnedObject<Deployment>(context, getArchiverDeploymentRef(context)));
@@ -69,6 +73,11 @@ export async function ensureArchiver(
   const others = await applier.applyAll(buildArchiverRbac(input, made, names));
   const config = getConfigAnnotation(wanted.spec?.template);
   const pod = pods.find((one) => getConfigAnnotation(one) === config);
+  if (pod) {
+    const store = asked.store ?? cluster.spec.backup?.stores?.[0]?.name;
+    await recordArchiveWarnings(context, pod);
+    await answerPruneRequest(context, pod, { folder: getBackupFolder(cluster, clusterId), store });
+  }
   const report = await observeArchiver(context, made, { pod, needy });
   // The original credentials may have changed since they were copied.
   const isNew = getConfigAnnotation(stored?.spec?.template) !== config || report.state?.problem !== undefined;

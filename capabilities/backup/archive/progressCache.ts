@@ -2,6 +2,7 @@
  * Caches each cluster's archive progress and the backups that the archive depends on. Metrics read this cache
  * because the status is written rarely, while the lag grows continuously.
  */
+import { MAX_CLOCK_SKEW_MS } from "../../../api/plan/recoverable";
 import { BACKUP_POLL_INTERVAL_MS, type ArchiveState } from "../../../api/wire/archiveState";
 import type { ClusterStatus } from "../../core/run/status/facts";
 import type { ObservedArchiver } from "../../core/run/observedBackups";
@@ -38,10 +39,18 @@ export class ArchiveProgressCache {
   private readonly entries = new Map<string, ArchiveProgress>();
 
   /** `before` is the backup section of the cluster's stored status. */
-  update(cluster: string, archive: ObservedArchiver | undefined, before: ClusterStatus["backup"]): void {
+  update(
+    cluster: string,
+    archive: ObservedArchiver | undefined,
+    before: ClusterStatus["backup"],
+    now?: Date,
+  ): void {
     if (!archive) return void this.entries.delete(cluster);
     const previous: Partial<ArchiveProgress> = this.entries.get(cluster) ?? {};
-    const report = archive.state?.needs ? archive.state : previous.report;
+    // With a clock that is ahead, the archiver would release backups too early.
+    const isAhead =
+      now !== undefined && Date.parse(archive.state?.at ?? "") > now.getTime() + MAX_CLOCK_SKEW_MS;
+    const report = isAhead ? undefined : archive.state?.needs ? archive.state : previous.report;
     const { from, to } = getStateIfRecoveryWindowKnown(archive.state) ?? {
       from: before?.restorableFrom,
       to: before?.restorableTo,

@@ -5,6 +5,7 @@ import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
 import type { ArchiveProgressCache } from "./progressCache";
 import { buildArchiveEvents } from "./events";
 import { reconcileArchive } from "./reconcile";
+import { archiveLastCommits } from "../finalArchive/reconcile";
 import { BACKUP_POD_PERMISSIONS } from "../jobs/permissions";
 import { buildArchiveConditions } from "./recoverable";
 import { buildArchiveStatus } from "./status";
@@ -19,14 +20,21 @@ export const createArchiveReconciler = (cache?: ArchiveProgressCache): Reconcile
       verbs: MANAGED_RESOURCE_VERBS,
       why: "runs each cluster's binary log archiver, and deletes it when archiving is disabled or the cluster is stopped",
     },
+    {
+      apiVersion: "v1",
+      kinds: ["Pod"],
+      verbs: ["patch"],
+      why: "tells the archiver which binary logs running restores need",
+    },
     ...BACKUP_POD_PERMISSIONS,
   ],
   reconcile: async (context) => {
     const found = await reconcileArchive(context);
-    const { namespace, name, cluster } = context;
-    cache?.update(`${namespace}/${name}`, found.archive, cluster.status?.backup);
+    const { namespace, name, cluster, now } = context;
+    cache?.update(`${namespace}/${name}`, found.archive, cluster.status?.backup, now);
     return found;
   },
+  beforeTeardown: archiveLastCommits,
   conditions: buildArchiveConditions,
   status: buildArchiveStatus,
   events: buildArchiveEvents,

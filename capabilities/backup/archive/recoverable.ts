@@ -13,6 +13,7 @@ import type { ObservedArchiver } from "../../core/run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 import { isArchiveBehind, getArchivedUntilMs } from "./lag";
 import { isArchiving } from "./state";
+import { describeHole } from "./warnings";
 
 /** How long the archiver may take to discover a new backup. It checks once a minute. */
 const BACKUP_DISCOVERY_MS = 300_000;
@@ -64,6 +65,8 @@ function describeGap(
     const { fork, until } = gap;
     return `${FORK_TEXT[fork.cause]} The archive started timeline ${fork.timeline} at ${until}, and no earlier backup belongs to it. ${remedy}`;
   }
+  if (gap?.firstMissing !== undefined)
+    return `${describeHole(gap)}, and no later point can be restored. ${remedy} If you have a copy of the objects, put them back instead.`;
   if (gap?.isOtherKey)
     return `Since ${gap.until} the archive has used a different encryption key from the backups, so no later point in time can be restored. ${remedy} Keep the previous key to restore to earlier times.`;
   if (gap) {

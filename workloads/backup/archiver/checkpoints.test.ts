@@ -9,7 +9,7 @@ import { openBackupStore } from "../store/open";
 import { RetentionPolicyError, type BackupObjectStore } from "../store/store";
 import { BinlogSegmentStore } from "./segments";
 import { readArchiveProgress } from "./archiveProgress";
-import { pruneArchive } from "./prune";
+import { pruneArchive, removeLeftovers } from "./prune";
 
 const ID = "5e0c1f7a-0000-4000-8000-000000000001";
 const OTHER = "5e0c1f7a-0000-4000-8000-000000000002";
@@ -88,11 +88,14 @@ test("writes a new checkpoint object each time when the store forbids overwritin
   expect((await listNames(strict)).slice(6)).toEqual([...names, "reached.json"]);
   const progress = await readArchiveProgress(new BinlogSegmentStore(strict, ID));
   expect(progress.reached).toEqual(reached(3, 3));
-  const base = { path: "b", gtids: `${SERVER}:1-2`, endedAt: reached(2).at };
-  await pruneArchive(segments, progress, base);
+  const prune = async (): Promise<void> => {
+    await pruneArchive(segments, 3);
+    await removeLeftovers(segments, await segments.list());
+  };
+  await prune();
   expect(await listNames(strict)).toHaveLength(9);
   isKept = false; // The retention period has expired.
-  await pruneArchive(segments, progress, base);
+  await prune();
   expect((await listNames(strict)).slice(2)).toEqual([names[1], "reached.json"]);
 });
 

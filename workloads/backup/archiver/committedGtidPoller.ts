@@ -11,13 +11,14 @@ export class CommittedGtidPoller {
   private constructor(
     private readonly session: BinlogSourceConnection,
     private readonly uuid: string,
+    private readonly mayBeReadOnly: boolean,
   ) {}
 
   static async open(endpoint: BinlogSourceEndpoint): Promise<CommittedGtidPoller> {
     const session = await connectToBinlogSource(endpoint);
     try {
       const { uuid } = await session.queryRow("SELECT @@server_uuid uuid");
-      const committed = new CommittedGtidPoller(session, String(uuid));
+      const committed = new CommittedGtidPoller(session, String(uuid), endpoint.source.isClosed === true);
       await committed.refresh();
       return committed;
     } catch (error) {
@@ -40,7 +41,8 @@ export class CommittedGtidPoller {
     // transactions (see source.ts).
     const { gtids } = await this.session.queryRow("SELECT @@GLOBAL.gtid_executed gtids");
     const { closed } = await this.session.queryRow("SELECT @@GLOBAL.super_read_only closed");
-    if (Number(closed) !== 0) throw new Error("the source server is read-only, so it is not the primary");
+    if (Number(closed) !== 0 && !this.mayBeReadOnly)
+      throw new Error("the source server is read-only, so it is not the primary");
     this.known = parseGtidSet(String(gtids));
   }
 

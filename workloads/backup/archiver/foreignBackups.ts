@@ -3,7 +3,12 @@
  * window, nor decide which segments are deleted (docs/adr/0044).
  */
 import { hasGtid } from "../../../api/mysql/gtid";
-import { backupStartedAfter, computeRecoveryWindow, type BaseBackup } from "../../../api/plan/recoveryWindow";
+import {
+  backupStartedAfter,
+  computeRecoveryWindow,
+  selectLastDurableBases,
+  type BaseBackup,
+} from "../../../api/plan/recoveryWindow";
 import type { ArchiveHistory } from "../replay/history";
 import {
   timelineContainsCommit,
@@ -28,7 +33,7 @@ export class ForeignBackupDetector {
    */
   private readonly isForeign = new Map<string, boolean>();
 
-  /** Checks the backups that the window relies on. */
+  /** Checks the backups that the window and pruning rely on. */
   async check(
     bases: readonly BaseBackup[],
     progress: ArchiveProgress,
@@ -40,31 +45,37 @@ export class ForeignBackupDetector {
     let timelines: ArchiveTimelines | undefined;
     for (;;) {
       const candidates = this.exclude(bases, progress);
-      const { needs, from } = computeRecoveryWindow(candidates, buildArchiveOutline(progress), since);
+      const outline = buildArchiveOutline(progress);
+      const reliedOn = [
+        ...computeRecoveryWindow(candidates, outline, since).needs,
+        ...computeRecoveryWindow(candidates, { ...outline, holes: [] }, since).needs,
+        ...selectLastDurableBases(candidates, new Date(progress.reached?.at ?? last.lastCommit)).map(
+          ({ path }) => path,
+        ),
+      ];
       const base = candidates.find(
-        ({ path, endedAt, lastTransaction }) =>
-          (needs.includes(path) || endedAt === from) &&
+        ({ path, lastTransaction }) =>
+          reliedOn.includes(path) &&
           !this.isForeign.has(path) &&
           lastTransaction !== undefined &&
           hasGtid(getGtidsAfterSegment(last), lastTransaction.gtid),
       );
       if (base?.lastTransaction === undefined) return;
-      timelines ??= await splitArchiveIntoTimelines(await openArchive());
-      const timeline = findTimelineAtTime(timelines, base.begunAt ?? base.endedAt) ?? timelines[0];
-      const isContained = await timelineContainsCommit(timeline, base.lastTransaction).catch(
-        (error: unknown) => {
-          if (isStoreUnavailable(error)) throw error;
-          // An old segment that is damaged or uses a previous key must not stop new segments from being
-          // archived.
-          return undefined;
-        },
-      );
+      let isContained: boolean | undefined;
+      try {
+        timelines ??= await splitArchiveIntoTimelines(await openArchive());
+        const timeline = findTimelineAtTime(timelines, base.begunAt ?? base.endedAt) ?? timelines[0];
+        isContained = await timelineContainsCommit(timeline, base.lastTransaction);
+      } catch (error) {
+        // An old segment that is damaged or uses a previous key must not stop new segments from being archived.
+        if (isStoreUnavailable(error)) throw error;
+      }
       this.isForeign.set(base.path, isContained === false);
     }
   }
 
   /** The backups that are not known to be foreign. */
-  exclude(bases: readonly BaseBackup[], { last }: ArchiveProgress): readonly BaseBackup[] {
+  exclude<B extends BaseBackup>(bases: readonly B[], { last }: ArchiveProgress): readonly B[] {
     const startedAt = last?.timeline?.startedAt;
     return bases.filter(
       (base) =>

@@ -25,6 +25,17 @@ export type BinlogSegmentMetadata = Omit<
 >;
 
 const MANIFEST = /^(\d{10})\.json$/;
+const DATA = /^(\d{10})-[0-9a-f]+\.binlog\.zst$/;
+
+/** The store returned a segment's manifest, but it cannot be parsed. */
+export class InvalidSegmentError extends Error {
+  constructor(
+    readonly number: number,
+    cause: unknown,
+  ) {
+    super(getErrorMessage(cause), { cause });
+  }
+}
 
 export class BinlogSegmentStore {
   readonly marks: ArchiveCheckpoints;
@@ -46,14 +57,17 @@ export class BinlogSegmentStore {
     return objects.map(({ key, ...stored }) => ({ ...stored, key: key.slice(this.folder.length + 1) }));
   }
 
-  /** @returns undefined if the segment does not exist */
+  /** @returns undefined if the segment does not exist. @throws InvalidSegmentError */
   async read(number: number): Promise<ArchiveSegment | undefined> {
     const path = this.getManifestPath(number);
-    try {
-      return parseSegmentManifest(path, await readObjectText(this.store, path));
-    } catch (error) {
+    const text = await readObjectText(this.store, path).catch((error: unknown) => {
       if (error instanceof ObjectNotFoundError) return undefined;
       throw error;
+    });
+    try {
+      return text === undefined ? undefined : parseSegmentManifest(path, text);
+    } catch (error) {
+      throw new InvalidSegmentError(number, error);
     }
   }
 
@@ -124,8 +138,28 @@ export class BinlogSegmentStore {
   }
 
   private getManifestPath(number: number): string {
-    return joinObjectKey(this.folder, `${formatSegmentNumber(number)}.json`);
+    return joinObjectKey(this.folder, formatManifestName(number));
   }
+}
+
+export const formatManifestName = (number: number): string => `${formatSegmentNumber(number)}.json`;
+
+/** Treats a manifest that cannot be parsed as a missing one, and rethrows any other error. */
+export function ignoreInvalidSegment(error: unknown): undefined {
+  if (error instanceof InvalidSegmentError) return undefined;
+  throw error;
+}
+
+/** Groups the data objects by the number of their segment. */
+export function groupSegmentData(
+  objects: readonly StoredObject[],
+): ReadonlyMap<number, readonly StoredObject[]> {
+  const groups = new Map<number, StoredObject[]>();
+  for (const object of objects) {
+    const digits = DATA.exec(object.key)?.[1];
+    if (digits !== undefined) groups.set(Number(digits), [...(groups.get(Number(digits)) ?? []), object]);
+  }
+  return groups;
 }
 
 /** Returns the numbers of the segments that have a manifest, in ascending order. */

@@ -36,7 +36,7 @@ import {
 } from "./spool";
 import {
   getLastArchivedTime,
-  buildArchiveOutline,
+  listGapsToRecord,
   addSegmentToProgress,
   type ArchiveProgress,
 } from "./archiveProgress";
@@ -224,7 +224,7 @@ export class ArchiveSession {
   private describeGaps(
     gapEnd: Pick<ArchiveGap, "until" | "number">,
   ): Pick<BinlogSegmentMetadata, "lost" | "gaps"> {
-    const { gaps } = buildArchiveOutline(this.standing);
+    const gaps = listGapsToRecord(this.standing);
     const after = getLastArchivedTime(this.standing);
     const about = { ...(after !== undefined && { after }), ...gapEnd };
     if (this.lost.size > 0) {

@@ -65,7 +65,7 @@ export interface BinlogSourceConnection {
 /** @throws Error if the server is unreachable or is not the primary */
 export async function readPrimaryGtidSnapshot(endpoint: BinlogSourceEndpoint): Promise<ServerGtidSnapshot> {
   const { isClosed, ...committed } = await readServerGtidSnapshot(endpoint);
-  if (isClosed)
+  if (isClosed && endpoint.source.isClosed !== true)
     throw new Error(`the server at ${endpoint.source.host} is read-only, so it is not the primary`);
   return committed;
 }

@@ -12,7 +12,7 @@ import {
   type SampleFiles,
 } from "../../../test/samples/differentialStore";
 import { readDocCommands } from "../../../test/samples/docCommands";
-import { BaseBackupCache } from "../archiver/archiveProgress";
+import { BaseBackupCache } from "../archiver/baseBackups";
 import { parseBackupManifest } from "../catalog/manifest";
 import { listStoreObjects } from "../physical/storedBackups";
 import { planBinlogReplay } from "../replay/planReplay";
@@ -268,6 +268,19 @@ describe("a base in the store", () => {
     expect(await deleteBackupUnlessNeeded(backups.store, FULL)).toEqual({});
   });
 
+  test.each([
+    `${DIFFERENTIAL}/manifest.json`,
+    `${DIFFERENTIAL}/changes.0000.zst`,
+    `${FULL}/data.0000.tar.zst`,
+  ])("is kept although a listing omits %s", async (omitted) => {
+    await takeBoth();
+    const store = Object.create(backups.store) as typeof backups.store;
+    store.list = async function* (prefix) {
+      for await (const object of backups.store.list(prefix)) if (object.key !== omitted) yield object;
+    };
+    expect(await deleteBackupUnlessNeeded(store, FULL)).toEqual({ neededBy: [DIFFERENTIAL] });
+  });
+
   test("is listed as missing once it is gone", async () => {
     await takeBoth();
     const summarise = async () =>
@@ -294,7 +307,10 @@ describe("a base in the store", () => {
         },
         { store, key: undefined, signal: new AbortController().signal },
       );
-      return [plan.base.path, (await cache.read(store, "shop")).at(-1)?.path];
+      return [
+        plan.base.path,
+        (await cache.read(store, "shop")).filter(({ isIntact }) => isIntact).at(-1)?.path,
+      ];
     };
     expect(await findNewestUsable()).toEqual([DIFFERENTIAL, DIFFERENTIAL]);
     remove(FULL);

@@ -4,8 +4,10 @@
 import { readFile } from "node:fs/promises";
 import { request } from "node:https";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { JOB_PROGRESS_ANNOTATION, type JobProgress } from "../../../api/wire/jobProgress";
 import { POD_ENV } from "../../../api/wire/paths";
+import { tryParseJson } from "../catalog/manifest";
 
 type Phase = JobProgress["phase"];
 
@@ -43,7 +45,7 @@ export class JobProgressReporter implements JobProgressTracker {
   private readonly timer = setInterval(() => void this.report(), REPORT_INTERVAL_MS).unref();
 
   constructor(
-    private readonly publish: (progress: JobProgress) => Promise<void>,
+    private readonly publish: (progress: JobProgress) => Promise<unknown>,
     private readonly stall?: JobStallDetection,
   ) {}
 
@@ -108,17 +110,20 @@ export class JobProgressReporter implements JobProgressTracker {
   }
 }
 
+type PodAnnotations = Readonly<Record<string, string>>;
+
 /**
- * Returns a function that writes a value to an annotation on this pod, or to standard output outside a pod.
+ * Returns a function that writes a value to an annotation on this pod, and resolves to the pod's annotations.
+ * Outside a pod, it writes to standard output and resolves to undefined.
  */
 export function createPodAnnotationWriter(
   env: Readonly<Record<string, string | undefined>>,
   annotation = JOB_PROGRESS_ANNOTATION,
-): (value: object) => Promise<void> {
+): (value: object) => Promise<PodAnnotations | undefined> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env;
   const [namespace, pod] = [env[POD_ENV.namespace], env[POD_ENV.pod]];
   if (host === undefined || namespace === undefined || pod === undefined)
-    return (value) => Promise.resolve(console.log(JSON.stringify(value)));
+    return (value) => Promise.resolve(void console.log(JSON.stringify(value)));
   return async (value) => {
     const annotations = { [annotation]: JSON.stringify(value) };
     const [ca, token] = await Promise.all(
@@ -129,17 +134,23 @@ export function createPodAnnotationWriter(
       authorization: `Bearer ${token?.trim()}`,
       "content-type": "application/merge-patch+json",
     };
-    await patch({ host, port, path, ca, headers }, JSON.stringify({ metadata: { annotations } }));
+    const response = await patch(
+      { host, port, path, ca, headers },
+      JSON.stringify({ metadata: { annotations } }),
+    );
+    // A rejected request is answered with a Status, which has no annotations.
+    const stored = tryParseJson(response) as
+      | { metadata?: { annotations?: PodAnnotations } }
+      | null
+      | undefined;
+    return stored?.metadata?.annotations ?? {};
   };
 }
 
-function patch(options: object, body: string): Promise<void> {
+function patch(options: object, body: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const sent = request({ ...options, method: "PATCH", timeout: REQUEST_TIMEOUT_MS }, (response) => {
-      response
-        .resume()
-        .once("end", () => resolve())
-        .once("error", reject);
+      text(response).then(resolve, reject);
     });
     sent
       .once("timeout", () => sent.destroy(new Error("the API server did not respond")))

@@ -1,0 +1,121 @@
+/** Answers the archiver's request to prune with the backups whose segments must stay (ADR 0077). */
+import { isDeepStrictEqual } from "node:util";
+import { getPathFolder } from "../../../api/kinds/backupFolder";
+import { LABEL } from "../../../api/kinds/labels";
+import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { MYSQLBACKUPSCHEDULE_KIND, type MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
+import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
+import { API_VERSION } from "../../../api/kinds/names";
+import { joinStorePath } from "../../../api/kinds/storeLocation";
+import { isDurable, selectLastBackups } from "../../../api/plan/recoverable";
+import { describeBackupResource, listCompleteBackups } from "../../../api/plan/recoverableBackups";
+import {
+  ARCHIVE_HOLDS_ANNOTATION,
+  parseArchiveHolds,
+  type ArchiveHolds,
+} from "../../../api/wire/archiveHolds";
+import { toObjectRef, type KubeObject, type Pod } from "../../../lib/kube/objects";
+import type { KubeClient } from "../../../lib/kube/port";
+import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
+import { hasEverHadPrimary } from "../../core/cluster/cluster";
+import { getRecordedBackupStore, type BackupReference } from "../jobs/restoreSource";
+import { parseArchiverState } from "./state";
+
+interface HoldContext {
+  readonly kube: Pick<KubeClient, "get" | "list" | "patch">;
+  readonly cluster: MySQLCluster;
+  readonly now: Date;
+}
+
+export interface ArchiveLocation {
+  readonly folder: string;
+  /** The name of an entry in `spec.backup.stores`. */
+  readonly store: string | undefined;
+}
+
+/** The answer is kept up to date until the archiver has acted on it, which can take one upload interval. */
+export async function answerPruneRequest(
+  context: HoldContext,
+  pod: Pod,
+  location: ArchiveLocation,
+): Promise<void> {
+  const request = parseArchiverState(pod)?.pruneRequest;
+  if (request === undefined) return;
+  const paths = await listHeldPaths(context, location);
+  const before = parseArchiveHolds(pod.metadata.annotations);
+  if (before?.request === request && isDeepStrictEqual(before.paths, paths)) return;
+  const holds: ArchiveHolds = { request, at: context.now.toISOString(), paths };
+  const annotations = { [ARCHIVE_HOLDS_ANNOTATION]: JSON.stringify(holds) };
+  await context.kube.patch(toObjectRef(pod), { metadata: { annotations } });
+}
+
+/** @throws if anything cannot be read, so that the request stays unanswered */
+export async function listHeldPaths(context: HoldContext, location: ArchiveLocation): Promise<string[]> {
+  const { kube, cluster, now } = context;
+  const list = async <T extends KubeObject>(kind: string, labels?: Record<string, string>): Promise<T[]> => {
+    const query = { apiVersion: API_VERSION, kind, labels, trim: withoutThirdPartyMetadata };
+    // A list of all watched namespaces skips those that deny access, which must not go unnoticed for this one.
+    const own = await kube.list<T>({ ...query, namespace: cluster.metadata.namespace });
+    const all = await kube.list<T>(query);
+    return [...own, ...all.filter(({ metadata }) => metadata.namespace !== cluster.metadata.namespace)];
+  };
+  const replays = listReplays({
+    restores: await list<MySQLRestore>(MYSQLRESTORE_KIND),
+    clusters: await list<MySQLCluster>(MYSQLCLUSTER_KIND),
+    schedules: await list<MySQLBackupSchedule>(MYSQLBACKUPSCHEDULE_KIND),
+  });
+  const backups = await list<MySQLBackup>(MYSQLBACKUP_KIND, { [LABEL.cluster]: cluster.metadata.name });
+  const paths = selectLastDurablePaths(backups, { cluster, now, ...location });
+  for (const { namespace, backup: name, path = "" } of replays) {
+    const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace };
+    const source = name === undefined ? path : (await kube.get<MySQLBackup>({ ...ref, name }))?.status?.path;
+    paths.push(joinStorePath(source ?? ""));
+  }
+  return [...new Set(paths.filter((path) => getPathFolder(path) === location.folder))].sort();
+}
+
+interface Replay extends BackupReference {
+  readonly namespace: string;
+}
+
+interface RestoreRequests {
+  readonly restores: readonly MySQLRestore[];
+  readonly clusters: readonly MySQLCluster[];
+  readonly schedules: readonly MySQLBackupSchedule[];
+}
+
+const PHASES_BEFORE_REPLAY_ENDS = ["Pending", "Preparing", "Replaying"];
+
+/** Returns the sources of the restores and restore tests that read an archive, or are waiting to. */
+function listReplays({ restores, clusters, schedules }: RestoreRequests): readonly Replay[] {
+  const specs = [
+    ...restores
+      .filter(({ status }) => PHASES_BEFORE_REPLAY_ENDS.includes(status?.phase ?? "Pending"))
+      .map(({ metadata, spec }) => ({ ...spec, namespace: metadata.namespace })),
+    ...clusters
+      .filter((cluster) => !hasEverHadPrimary(cluster))
+      .map(({ metadata, spec }) => ({ ...spec.bootstrap?.restore, namespace: metadata.namespace })),
+  ];
+  const tests = schedules.flatMap(({ metadata: { namespace }, status }) => {
+    const backup = status?.restoreTest?.current?.backup;
+    return backup === undefined ? [] : [{ namespace, backup }];
+  });
+  return [...specs.filter(({ to, skipGtids }) => to !== undefined || skipGtids !== undefined), ...tests];
+}
+
+/**
+ * The archiver finds this backup itself, unless its manifest is lost or a guest's backup from a release up to
+ * 0.4.0 looks like a trusted one.
+ */
+function selectLastDurablePaths(
+  backups: readonly MySQLBackup[],
+  { cluster, now, folder, store }: Omit<HoldContext, "kube"> & ArchiveLocation,
+): string[] {
+  const durable = listCompleteBackups(backups, cluster)
+    .filter((backup) => backup.spec.method !== "dump" && getRecordedBackupStore(backup).name === store)
+    // The last backup of a former timeline stays, but it does not hold back the pruning of later ones.
+    .map((backup) => ({ ...describeBackupResource(backup, cluster), timelineStart: undefined }))
+    .filter((backup) => isDurable(backup) && getPathFolder(backup.path) === folder);
+  return [...selectLastBackups(durable, now)].map(({ path }) => path);
+}
