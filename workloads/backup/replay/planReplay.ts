@@ -4,6 +4,7 @@ import type { RestoreJobConfig, RestoreTarget } from "../../../api/wire/backups"
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { parseGtidSet } from "../../../api/mysql/gtid";
 import { compareSeries } from "../../../api/mysql/versions";
+import { InvalidSegmentError } from "../archiver/segments";
 import { verifyManifestSignature, BackupKeyError } from "../catalog/encryption";
 import { isSingleBackupPath, describeMissingBackupParts } from "../catalog/layout";
 import { InvalidManifestError } from "../catalog/manifest";
@@ -52,17 +53,39 @@ export async function planBinlogReplay(
   config: RestoreJobConfig,
   access: StoreAccess,
 ): Promise<PlannedBinlogReplay> {
+  // A search may come across a damaged manifest that the target does not need. If it does need it, that is a gap.
+  for (const damaged: number[] = []; ;) {
+    try {
+      return await planWithoutSegments(config, access, damaged);
+    } catch (error) {
+      const invalid = [error, (error as Error).cause].find((one) => one instanceof InvalidSegmentError);
+      if (invalid === undefined || damaged.includes(invalid.number)) throw error;
+      damaged.push(invalid.number);
+    }
+  }
+}
+
+async function planWithoutSegments(
+  config: RestoreJobConfig,
+  access: StoreAccess,
+  damaged: readonly number[],
+): Promise<PlannedBinlogReplay> {
   const { path = config.clusterId ?? "", to, skipGtids = "" } = config;
   if (path === "") throw new Error("a restore requires either a backup path or a cluster ID");
   const folder = await resolveHistoryFolder(access.store, path);
   const archive = await waitForArchive(
     to?.time,
-    () => openBinlogArchive(access.store, folder, access.key),
+    () => openBinlogArchive(access.store, folder, access.key, damaged),
     access,
   );
   if (archive.numbers.length === 0 && archive.reached === undefined)
     throw new Error(
       `the store has no archived binary logs of cluster ${folder}, so point-in-time recovery is not possible. Remove "to" to restore only a backup`,
+    );
+  const lastDamaged = Math.max(0, ...damaged);
+  if (targetsEndOfArchive(to) && lastDamaged > (archive.numbers.at(-1) ?? 0))
+    throw new Error(
+      `the manifest of binary log segment ${lastDamaged}, at the end of the archive, is damaged. Specify a time or a GTID instead of latest`,
     );
   const candidates = await listCandidates(path, folder, access);
   const plan = await planPointInTimeRecovery(archive, candidates, {

@@ -32,11 +32,15 @@ export interface StoredBinlogArchive extends ArchiveHistory {
   explain(piece: ArchiveSegment, error: unknown): Promise<Error>;
 }
 
-/** @param cluster the cluster's folder in the store (getBackupFolder) */
+/**
+ * @param cluster the cluster's folder in the store (getBackupFolder)
+ * @param ignored the numbers of segments to treat as missing
+ */
 export async function openBinlogArchive(
   store: BackupObjectStore,
   cluster: string,
   key: Buffer | undefined,
+  ignored: readonly number[] = [],
 ): Promise<StoredBinlogArchive> {
   const segments = new BinlogSegmentStore(store, cluster, key);
   // The checkpoint is read before the listing. Archiving continues meanwhile, and the checkpoint must not
@@ -44,7 +48,7 @@ export async function openBinlogArchive(
   const checkpoint = await segments.marks.read();
   const objects = await segments.list();
   const sizesByName = new Map(objects.map(({ key: name, bytes }) => [name, bytes]));
-  const numbers = listSegmentNumbers(objects);
+  const numbers = listSegmentNumbers(objects).filter((number) => !ignored.includes(number));
   const folder = joinObjectKey(cluster, ARCHIVE_FOLDER);
   const get = (name: string): Promise<Readable> => store.get(joinObjectKey(folder, name));
   const cache = new Map<number, Promise<ArchiveSegment>>();
