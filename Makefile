@@ -223,8 +223,8 @@ bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the ef
 bench-differential: $(DEPS) ## Compare the size and speed of differential and full backups (no sandbox) ## ROWS=1000000 ROUNDS=5
 	@$(TSX) test/bench/backup/differential.ts
 
-bench-transaction-search: build ## Compare kubectl porpoise transactions with mysqlbinlog and grep (no sandbox) ## MIB=1024
-	@$(TSX) test/bench/backup/transactionSearch.ts $(if $(MIB),--mib $(MIB))
+bench-transaction-search: $(DEPS) ## Compare kubectl porpoise transactions with mysqlbinlog and grep (no sandbox) ## MIB=1024 ROUNDS=3
+	@$(TSX) test/bench/backup/transactionSearch.ts
 
 bench-migration-speed: $(DEPS) ## Compare a migration's speed with mysqldump, mydumper and a plain replica (no sandbox) ## GIB=2 ONLY=copy,catch-up,memory
 	@$(TSX) test/bench/migration/main.ts
