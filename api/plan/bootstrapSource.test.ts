@@ -95,3 +95,14 @@ test.each([
     describeRestoreSource({ name: "again", restore: { backup: "copy" }, backups: [COPY, other] }).newer,
   ).toBeUndefined();
 });
+
+test("dates a backup by its data, not by its completion", () => {
+  const slow = { ...LATER, status: { ...LATER.status, dataTime: "2025-12-31T02:00:00Z" } };
+  const describeSource = (name: string) =>
+    describeRestoreSource({ name: "again", restore: { backup: name }, backups: [COPY, slow] });
+  expect(describeSource("later")).toEqual({
+    what: "backup later from 2025-12-31T02:00:00Z",
+    newer: formatNameAndTime(COPY),
+  });
+  expect(describeSource("copy").newer).toBeUndefined();
+});
