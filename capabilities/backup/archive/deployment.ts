@@ -141,7 +141,7 @@ export function buildArchiverDeployment(
             secrets,
             folders: { scratch: BACKUP_POD_PATHS.scratch },
           }),
-          ...addStoreVolumeAffinity(place),
+          ...addStoreVolumeAffinity(place, undefined, cluster),
         },
       }),
     },
