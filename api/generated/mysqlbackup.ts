@@ -22,7 +22,7 @@ export interface MySQLBackupSpec {
   readonly databases?: readonly string[];
   /** Time limit after which the backup fails, such as 6h. Defaults to the cluster's backup.job.deadline. Immutable. */
   readonly deadline?: string;
-  /** Retention period, such as 30d. The object and its data are deleted this long after the backup completes, unless it is the cluster's last successful backup. never keeps the backup regardless of its schedule's retention. If unset, only the schedule's retention applies. */
+  /** Retention period, such as 30d. The object and its data are deleted this long after the backup completes, unless it is the last complete backup of the cluster's current data or of a former history. never keeps the backup regardless of its schedule's retention. If unset, only the schedule's retention applies. */
   readonly expires?: string;
   /** Whether deleting this object also deletes the backup data in the store. Retained data can be restored by specifying store and path. Default: "retain". */
   readonly deletionPolicy?: "retain" | "delete";

@@ -1,6 +1,6 @@
 // Generated from crds/mysqlbackupschedule.yaml by `npm run generate`. Do not edit.
 
-/** Retention policy. A backup is kept if any field selects it; all others are deleted with their data. If unset, all backups are kept. The last successful backup and backups with expires: never are always kept. */
+/** Retention policy. A backup is kept if any field selects it; all others are deleted with their data. If unset, all backups are kept. The last successful backup, the last complete backup of each of the cluster's histories, and backups with expires: never are always kept. */
 export interface MySQLBackupScheduleSpecKeep {
   /** Number of most recent successful backups to keep, regardless of age. */
   readonly last?: number;
@@ -74,7 +74,7 @@ export interface MySQLBackupScheduleSpec {
   readonly startDeadline?: string;
   /** What to do if the previous backup is still running. forbid skips the new run. queue starts it afterwards; at most one run is queued. Default: "forbid". */
   readonly concurrency?: "forbid" | "queue";
-  /** Retention policy. A backup is kept if any field selects it; all others are deleted with their data. If unset, all backups are kept. The last successful backup and backups with expires: never are always kept. */
+  /** Retention policy. A backup is kept if any field selects it; all others are deleted with their data. If unset, all backups are kept. The last successful backup, the last complete backup of each of the cluster's histories, and backups with expires: never are always kept. */
   readonly keep?: MySQLBackupScheduleSpecKeep;
   /** Template for the MySQLBackups that this schedule creates. The fields have the same meaning as in MySQLBackup. */
   readonly template?: MySQLBackupScheduleSpecTemplate;
@@ -95,6 +95,14 @@ export interface MySQLBackupScheduleStatusConditionsItem {
   readonly lastTransitionTime: string;
   /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
+}
+
+/** The latest backup that was created ahead of the schedule because the cluster started a new history. */
+export interface MySQLBackupScheduleStatusNewHistory {
+  /** Folder of the history in the store, followed by the start of its timeline unless that is the first. */
+  readonly history: string;
+  /** Time at which the backup was created. */
+  readonly backupTime: string;
 }
 
 /** The test in progress. */
@@ -170,7 +178,8 @@ export interface MySQLBackupScheduleStatus {
   readonly nextRun?: string;
   /** Time of the last successful backup. */
   readonly lastSuccess?: string;
-  readonly newHistory?: { readonly history: string; readonly backupTime: string };
+  /** The latest backup that was created ahead of the schedule because the cluster started a new history. */
+  readonly newHistory?: MySQLBackupScheduleStatusNewHistory;
   /** State and results of the restore tests. Absent unless spec.restoreTest is enabled. */
   readonly restoreTest?: MySQLBackupScheduleStatusRestoreTest;
 }
