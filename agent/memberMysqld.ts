@@ -39,6 +39,8 @@ export async function buildMemberMysqlOptions(
 ): Promise<Parameters<typeof createRaftMysqld>[0]> {
   const { paths } = env;
   const portOf = (member: string): number => peers.mysqldPort(getInstanceName(member)) ?? env.mysqlPort;
+  const getIntendedRole = (instance: string) =>
+    intents.current()?.members.find(({ name }) => name === instance)?.role;
   return {
     memberId: store.durable.memberId,
     paths: {
@@ -72,8 +74,8 @@ export async function buildMemberMysqlOptions(
       return [...new Set([clusterId, ...former, ...knownUuids, ...serverUuids])];
     },
     othersReadScrypt: () => doAllPeersSupportScrypt(env.instance, intents, peers),
-    isIntendedVoter: () =>
-      intents.current()?.members.find(({ name }) => name === env.instance)?.role === "voter",
+    isIntendedVoter: () => getIntendedRole(env.instance) === "voter",
+    isIntendedLearner: (member) => getIntendedRole(getInstanceName(member)) === "learner",
     getBinlogLimit: () => intents.current()?.binlogLimit,
     host: store,
     holdClients,

@@ -131,6 +131,8 @@ export interface ManagedMysqldOptions {
   readonly primaryService?: PrimaryServicePort;
   /** Whether this member is meant to be a voter, whose repair goes before a backup. */
   isIntendedVoter?(): boolean;
+  /** Whether another member belongs to a read pool, and so never acknowledges commits. */
+  isIntendedLearner?(member: MemberId): boolean;
   getBinlogLimit?(): BinlogSizeLimit | undefined;
   readonly host: HostStateStore;
   readonly limits?: Partial<MysqldLimits>;

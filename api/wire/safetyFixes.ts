@@ -11,6 +11,10 @@ const SAFETY_FIXES = [
     risk: "a failed startup step is skipped, which can leave an encrypted cluster partly in plain text",
   },
   { level: 1, risk: "a replica cluster can accept writes too early, or hide broken replication" },
+  {
+    level: 2,
+    risk: "an external semi-synchronous replica that uses the members' replication account is never disconnected",
+  },
 ] as const;
 
 export const AGENT_SAFETY_LEVEL = Math.max(...SAFETY_FIXES.map(({ level }) => level));

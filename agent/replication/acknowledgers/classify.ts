@@ -9,7 +9,7 @@ export interface BinlogDumpThread {
   readonly id: number;
   readonly user: string;
   readonly host: string;
-  /** Whether it logged in with an account that is not Porpoise's. */
+  /** Whether it logged in with an account that is not Porpoise's. memberAccount.ts examines the others. */
   readonly isExternal: boolean;
   /** A semi-synchronous thread is certain to be in the client count only while it is streaming. */
   readonly phase: "starting" | "streaming" | "ending";
@@ -19,6 +19,10 @@ export interface BinlogDumpThread {
 export interface RegisteredReplica {
   readonly serverId: number;
   readonly uuid: string;
+  /** The replica's `report_host`, which may be empty. */
+  readonly host?: string;
+  /** Absent if it is not a member. Every member outside the read pools counts as a voter. */
+  readonly member?: "voter" | "learner";
 }
 
 export interface DumpThreadSample {
@@ -32,6 +36,8 @@ export interface DumpThreadVerdict {
   readonly mode: "async" | "semiSync" | "unknown";
   /** The client's server UUID, if it is known. */
   readonly uuid?: string;
+  /** Whether the session has the user variables of a member's receiver. Only the Performance Schema shows them. */
+  readonly resemblesMember?: boolean;
 }
 
 export interface DumpThreadClassification {

@@ -11,8 +11,10 @@ import {
   type BinlogDumpThread,
   type DumpThreadSample,
   type DumpThreadVerdict,
+  type RegisteredReplica,
 } from "./classify";
 import { buildSetLoginDelaysSql, type LoginDelay } from "./loginDelays";
+import { isMemberId } from "./memberAccount";
 
 export interface DumpThreadPort {
   /** Returns undefined if the client count changed while the sample was taken. */
@@ -48,10 +50,7 @@ export function createDumpThreadPort(server: MysqldServer): DumpThreadPort {
           await readAgentUsernames(server),
           previous,
         ),
-        replicas: replicas.map((row) => ({
-          serverId: Number(row["Server_Id"]),
-          uuid: String(row["Replica_UUID"]),
-        })),
+        replicas: replicas.map((row) => parseRegisteredReplica(row, server)),
       };
     },
     observe: async (ids) => new Map((await query(buildUserVariablesQuery(ids))).map(parseVerdict)),
@@ -63,15 +62,28 @@ export function createDumpThreadPort(server: MysqldServer): DumpThreadPort {
   };
 }
 
+function parseRegisteredReplica(row: SqlRow, { options }: MysqldServer): RegisteredReplica {
+  const [user, host, uuid] = [String(row["User"]), String(row["Host"]), String(row["Replica_UUID"])];
+  const replica = { serverId: Number(row["Server_Id"]), uuid, host };
+  if (!isMemberId(user)) return replica;
+  return { ...replica, member: options.isIntendedLearner?.(user) === true ? "learner" : "voter" };
+}
+
+/** A member's receiver has SOURCE_HEARTBEAT_PERIOD=1 (agent/mysqld/sql.ts), which it sends in nanoseconds. */
+const MEMBER_HEARTBEAT_NS = 1_000_000_000;
+
 const buildUserVariablesQuery = (ids: readonly number[]): string => `SELECT t.processlist_id id,
     MAX(LOWER(v.variable_name) IN ('rpl_semi_sync_replica', 'rpl_semi_sync_slave') AND v.variable_value <> '0') semiSync,
-    MAX(IF(LOWER(v.variable_name) IN ('replica_uuid', 'slave_uuid'), CONVERT(v.variable_value USING ascii), NULL)) uuid
+    MAX(IF(LOWER(v.variable_name) IN ('replica_uuid', 'slave_uuid'), CONVERT(v.variable_value USING ascii), NULL)) uuid,
+    MAX(LOWER(v.variable_name) IN ('source_heartbeat_period', 'master_heartbeat_period') AND v.variable_value = '${MEMBER_HEARTBEAT_NS}') memberHeartbeat
   FROM performance_schema.threads t JOIN performance_schema.user_variables_by_thread v USING (thread_id)
   WHERE t.processlist_id IN (${ids.join()}) GROUP BY t.processlist_id`;
 
-function parseVerdict({ id, semiSync, uuid }: SqlRow): [number, DumpThreadVerdict] {
+function parseVerdict({ id, semiSync, uuid, memberHeartbeat }: SqlRow): [number, DumpThreadVerdict] {
   const mode = Number(semiSync) === 1 ? "semiSync" : "async";
-  return [Number(id), { mode, uuid: typeof uuid === "string" && uuid !== "" ? uuid : undefined }];
+  const hasUuid = typeof uuid === "string" && uuid !== "";
+  const resemblesMember = hasUuid && Number(memberHeartbeat) === 1;
+  return [Number(id), { mode, uuid: hasUuid ? uuid : undefined, resemblesMember }];
 }
 
 const createTimeoutError = (): Error => new Error("mysqld did not respond to the binary log request");

@@ -19,6 +19,8 @@ export interface BinlogClientOptions {
   readonly host: string;
   readonly port: number;
   readonly user: string;
+  /** Defaults to BINLOG_PASSWORD. */
+  readonly password?: string;
   readonly semiSync: boolean;
   /** Reconnects even after error 1236, which stops a MySQL replica. */
   readonly ignoresFatalError?: boolean;
@@ -63,9 +65,9 @@ export class BinlogClient {
   }
 
   private async connect(): Promise<void> {
-    const { host, port, user, semiSync } = this.options;
+    const { host, port, user, password = BINLOG_PASSWORD, semiSync } = this.options;
     const ssl = { rejectUnauthorized: false };
-    const connection = await createConnection({ host, port, user, password: BINLOG_PASSWORD, ssl });
+    const connection = await createConnection({ host, port, user, password, ssl });
     connection.on("error", () => undefined);
     const socket = getConnectionSocket(connection);
     this.socket = socket;

@@ -16,6 +16,7 @@ import {
   type BinlogClientOptions,
 } from "../../../kit/clients/binlogClient";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
+import { TEST_MYSQL_ACCOUNTS } from "../../../kit/process/instance";
 import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgents } from "../../../kit/process/releasedAgents";
@@ -24,6 +25,7 @@ import { ExternalTestServer } from "../../externalServer";
 import { freezeProcess } from "../../../kit/process/freeze";
 
 const INIT_CONNECT = "SET @greeting = 'a;b'";
+const MEMBER_LOGIN = { user: "porpoise_repl", password: TEST_MYSQL_ACCOUNTS.system.password };
 let directory: string;
 let external: ExternalTestServer;
 let cluster: LoopbackCluster;
@@ -46,13 +48,17 @@ afterAll(async () => {
   await rm(directory, { recursive: true });
 });
 
-const replicate = (source: LoopbackInstance, semiSync: "ON" | "OFF", user = "cdc") =>
+const replicate = (
+  source: LoopbackInstance,
+  semiSync: "ON" | "OFF",
+  { user = "cdc", password = BINLOG_PASSWORD } = {},
+) =>
   external.run([
     "STOP REPLICA",
     "RESET REPLICA ALL",
     `SET GLOBAL rpl_semi_sync_replica_enabled=${semiSync}`,
     `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${source.host}', SOURCE_PORT=${LOOPBACK_PORTS.mysql}, SOURCE_SSL=1,
-      SOURCE_USER='${user}', SOURCE_PASSWORD='${BINLOG_PASSWORD}', SOURCE_AUTO_POSITION=1, SOURCE_CONNECT_RETRY=1`,
+      SOURCE_USER='${user}', SOURCE_PASSWORD='${password}', SOURCE_AUTO_POSITION=1, SOURCE_CONNECT_RETRY=1`,
     "START REPLICA IO_THREAD",
   ]);
 
@@ -81,6 +87,16 @@ const semiSyncClients = async (instance: LoopbackInstance) =>
 const reportedUsers = async () =>
   ((await primary.status()).externalAcknowledgers ?? []).map(({ user }) => user);
 const replicas = () => cluster.instances.filter((instance) => instance !== primary);
+/** The connection IDs of the dump threads that serve the voting replicas. */
+async function listMemberConnections(): Promise<number[]> {
+  const hosts = replicas().map(({ host }) => host);
+  const sessions = await primary.sql("SHOW PROCESSLIST");
+  return sessions
+    .filter((row) => String(row["Command"]).startsWith("Binlog Dump"))
+    .filter((row) => hosts.includes(String(row["Host"]).replace(/:\d+$/, "")))
+    .map((row) => Number(row["Id"]))
+    .sort();
+}
 const insert = () => primary.sql("INSERT INTO shop.items VALUES ()");
 
 /** Whether a commit returns OK within the time while the mysqld of every voting replica is frozen. */
@@ -166,7 +182,7 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
 
   test("stops a semi-synchronous replica that was connected before its source became the primary", async () => {
     const [successor = primary] = replicas();
-    await replicate(successor, "ON", "promoted");
+    await replicate(successor, "ON", { user: "promoted" });
     await waitUntil("the external replica streams", async () => (await receiverStatus()).gtids !== "");
     const { term } = await primary.status();
     await primary.requestAgent("POST", "/v1/transfer", { to: successor.name, reason: "test" });
@@ -175,6 +191,64 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
     expect(await reportedUsers()).toEqual(["promoted"]);
     expect(await commitsWithoutVoters(1_500)).toBe(false);
   });
+
+  test("stops a semi-synchronous replica that uses the members' account, and no other client of it", async () => {
+    const link = connectClient({ ...MEMBER_LOGIN, semiSync: false });
+    await waitUntilAccepted(link);
+    const members = await listMemberConnections();
+    expect(members).toHaveLength(2);
+    await replicate(primary, "ON", MEMBER_LOGIN);
+    await expectReceiverToStop();
+    expect(await reportedUsers()).toContain(MEMBER_LOGIN.user);
+    expect(await commitsWithoutVoters(1_500)).toBe(false);
+
+    await replicate(primary, "OFF", MEMBER_LOGIN);
+    await waitUntil(
+      "the report is cleared",
+      async () => !(await reportedUsers()).includes(MEMBER_LOGIN.user),
+    );
+    expect(await listMemberConnections()).toEqual(members);
+    expect(link.streams).toHaveLength(1);
+  });
+
+  test("leaves the members' account alone while a member is rebuilt with a new identity", async () => {
+    const [rebuilt = primary] = replicas();
+    const { memberId } = await rebuilt.status();
+    await rebuilt.wipe();
+    await cluster.putIntent({}, [rebuilt]);
+    const isReplaced = async () =>
+      (await primary.status()).configuration?.voters.includes(memberId) === false;
+    await waitUntil("the former member has lost its vote", isReplaced, 120_000);
+    await cluster.waitForVoters(
+      cluster.instances.map(({ name }) => name),
+      120_000,
+    );
+    await waitUntil("both members acknowledge", async () => (await semiSyncClients(primary)) === 2, 120_000);
+    await insert();
+    expect(await reportedUsers()).not.toContain(MEMBER_LOGIN.user);
+    expect(await receiverStatus()).toMatchObject({ running: "Yes", error: "" });
+  });
+
+  test("stops a replica with the members' account that was connected before its source became the primary", async () => {
+    const successor = replicas().at(-1) ?? primary;
+    await replicate(successor, "ON", MEMBER_LOGIN);
+    await waitUntil("the external replica streams", async () => (await receiverStatus()).gtids !== "");
+    const { term } = await primary.status();
+    await primary.requestAgent("POST", "/v1/transfer", { to: successor.name, reason: "test" });
+    primary = await cluster.waitForPrimary({ above: term });
+    await expectReceiverToStop();
+    expect(await reportedUsers()).toContain(MEMBER_LOGIN.user);
+    expect(await commitsWithoutVoters(1_500)).toBe(false);
+  });
+
+  test.runIf(performanceSchema === "ON")(
+    "stops a client with the members' account that does not register",
+    async () => {
+      const client = connectClient({ ...MEMBER_LOGIN, semiSync: true });
+      await waitUntil("the client is stopped", () => client.hasStopped);
+      expect(await commitsWithoutVoters(1_500)).toBe(false);
+    },
+  );
 
   test("tells apart clients of one account that connect at the same moment", async () => {
     const agent = await primary.agentPid();
