@@ -2,7 +2,18 @@
  * Decides what an object may do with a cluster or a backup store in another namespace. Admission and the
  * controller both ask here, and an action without a rule is denied (docs/security.md, Cross-namespace access). Pure.
  */
-import type { MySQLCluster } from "./mysqlcluster";
+import {
+  formatQualifiedName,
+  judgeApprovals,
+  type AccessParty,
+  type AccessTarget,
+  type ApprovalVerdict,
+} from "./approvals";
+import { ANNOTATION } from "./labels";
+import { NAMESPACE_WILDCARD } from "./listedNamespaces";
+
+export { formatQualifiedName, NAMESPACE_WILDCARD };
+export type { AccessApproval, AccessTarget } from "./approvals";
 
 /**
  * What the target's owner must have granted to the requesting namespace:
@@ -47,30 +58,8 @@ export const ACCESS_RULES = {
 
 export type CrossNamespaceAction = keyof typeof ACCESS_RULES;
 
-/** An entry of `status.access.approvals`, which only the controller writes. */
-export interface AccessApproval {
-  readonly action: "replicate" | "clone";
-  /** The other cluster, as "namespace/name". */
-  readonly cluster: string;
-  /** The user who could edit both clusters. Absent if the relationship predates approvals. */
-  readonly approvedBy?: string;
-}
-
-/** The fields of a requester or target that the decision reads. */
-export interface AccessParty {
-  readonly metadata: { readonly name?: string; readonly namespace?: string };
-  readonly status?: object;
-}
-
-export interface AccessTarget extends AccessParty {
-  readonly spec?: {
-    readonly allowedNamespaces?: readonly string[];
-    readonly trustedNamespaces?: readonly string[];
-  };
-}
-
 export interface AccessDenial {
-  readonly reason: "NotAdmitted" | "NotTrusted" | "NoRule";
+  readonly reason: "NotAdmitted" | "NotTrusted" | "NoRule" | "Revoked" | "NotIdentified";
   /** The cause without a full stop, such as "east/shop does not trust namespace west". */
   readonly cause: string;
   /** A complete sentence. */
@@ -78,12 +67,6 @@ export interface AccessDenial {
   /** The cause and remedy as a phrase that follows "Waiting for". */
   readonly waitsFor: string;
 }
-
-/** In a list of namespaces, this entry matches every namespace. */
-export const NAMESPACE_WILDCARD = "*";
-
-export const formatQualifiedName = ({ metadata }: Pick<AccessParty, "metadata">): string =>
-  `${metadata.namespace ?? ""}/${metadata.name ?? ""}`;
 
 /** Returns why `requester` may not perform `action` on `target`, or undefined if it may. */
 export function findAccessDenial(
@@ -106,8 +89,11 @@ export function findAccessDenial(
     list.includes(namespace) || list.includes(NAMESPACE_WILDCARD);
   if (isIn(target.spec?.trustedNamespaces)) return undefined;
   const isAllowed = isIn(target.spec?.allowedNamespaces);
-  const needsTrust =
-    level === "trusted" || (level === "approved" && !findAccessApproval(requester, action, target));
+  const verdict = level === "approved" ? judgeApprovals(requester, action, target) : undefined;
+  // A namespace that is not listed learns nothing about the cluster's identity.
+  if (verdict && verdict.is !== "valid" && verdict.is !== "absent")
+    return describeUnusableApproval(isAllowed ? verdict : { is: "revoked" }, { namespace, name });
+  const needsTrust = level === "trusted" || verdict?.is === "absent";
   if (isAllowed && !needsTrust) return undefined;
   const verb = isAllowed ? "trust" : "allow";
   const list = needsTrust ? "trustedNamespaces" : "allowedNamespaces";
@@ -123,15 +109,21 @@ export function findAccessDenial(
 export const findSwitchoverDenial = (one: AccessTarget, other: AccessTarget): AccessDenial | undefined =>
   findAccessDenial(one, "replicate", other) ?? findAccessDenial(other, "replicate", one);
 
-/** An approval to replicate covers both directions, whichever cluster records it. One to clone does not. */
-export function findAccessApproval(
-  requester: AccessParty,
-  action: CrossNamespaceAction,
-  target: AccessParty,
-): AccessApproval | undefined {
-  const recorded = (holder: Pick<MySQLCluster, "status">, other: AccessParty) =>
-    holder.status?.access?.approvals?.find(
-      (one) => one.action === action && one.cluster === formatQualifiedName(other),
-    );
-  return recorded(requester, target) ?? (action === "replicate" ? recorded(target, requester) : undefined);
+function describeUnusableApproval(
+  verdict: ApprovalVerdict,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): AccessDenial {
+  if (verdict.is === "unidentified")
+    return {
+      reason: "NotIdentified",
+      cause: `${name} has no cluster ID yet`,
+      remedy: "Try again when it has been created.",
+      waitsFor: `cluster ${name}, which is still being created`,
+    };
+  const cause =
+    verdict.is === "replaced"
+      ? `${verdict.cluster} was replaced by an unrelated cluster, which ended the approval`
+      : `${name} stopped listing namespace ${namespace}, which ended the approval`;
+  const remedy = `Make sure that spec.allowedNamespaces of ${name} lists ${namespace}. Then, as a user who may edit both clusters, set the annotation ${ANNOTATION.renewApproval} of the replica cluster or clone to a new value`;
+  return { reason: "Revoked", cause, remedy: `${remedy}.`, waitsFor: `a new approval: ${cause}. ${remedy}` };
 }

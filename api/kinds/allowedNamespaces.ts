@@ -3,15 +3,9 @@ import { findAccessDenial, type AccessTarget } from "./access";
 import { getClusterNamespace, type PorpoiseResource, type ClusterRef } from "./object";
 import { rejectField, type ValidationProblem } from "./problem";
 
-export type NamespaceRestrictedObject = AccessTarget;
+export { listAllowedNamespaces } from "./listedNamespaces";
 
-/** Returns the other namespaces that may refer to the cluster, which can include NAMESPACE_WILDCARD. */
-export const listAllowedNamespaces = ({
-  spec = {},
-}: Pick<NamespaceRestrictedObject, "spec">): readonly string[] => [
-  ...(spec.allowedNamespaces ?? []),
-  ...(spec.trustedNamespaces ?? []),
-];
+export type NamespaceRestrictedObject = AccessTarget;
 
 /** Whether objects in the namespace may name the cluster at all. Anything more needs its own action (access.ts). */
 export const allowsNamespace = (cluster: NamespaceRestrictedObject, namespace: string): boolean =>

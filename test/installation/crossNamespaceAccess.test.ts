@@ -120,7 +120,7 @@ test("links the documented replica cluster when its author may edit both cluster
   await untilLinked("west/shop");
   expect(await rootPassword("west/shop")).toBe(await rootPassword("east/shop"));
   const { metadata, status } = (await read("west/shop")) ?? {};
-  expect(status?.access?.approvals).toEqual([
+  expect(status?.access?.approvals).toMatchObject([
     { action: "replicate", cluster: "east/shop", approvedBy: "ada" },
   ]);
   expect(metadata?.annotations).not.toHaveProperty([APPROVAL]);
@@ -152,6 +152,36 @@ test("authorises a replica cluster that predates its source by its author, not b
   await apply(DBA, cluster("east/late", { allowedNamespaces: ["west"] }));
   await untilLinked("west/by-dba");
   await expectNoAccess("west/by-tenant", "east/late");
+});
+
+test("gives a revoked replica cluster nothing when its namespace is listed again, until a new approval", async () => {
+  const list = (...allowedNamespaces: string[]) => apply(DBA, cluster("east/orders", { allowedNamespaces }));
+  const renew = (user: readonly string[]) =>
+    run(...user, "-n", "west", "annotate", "mysqlcluster", "orders", "porpoise.dev/renew-approval=1");
+  await list("west");
+  await apply(DBA, cluster("west/orders", { replicaOf: inEast("orders") }));
+  await untilLinked("west/orders");
+  await waitUntil(
+    "the approval is in use",
+    async () => (await read("west/orders"))?.status?.access?.approvals?.[0]?.grants !== undefined,
+    TIMEOUT_MS,
+  );
+
+  await list();
+  const password = Buffer.from("changed after the revocation").toString("base64");
+  await kube.patch(buildRef("east/orders-root", "Secret"), { data: { password } });
+  await list("*");
+  await waitUntil(
+    "the status asks for a new approval",
+    async () => (await read("west/orders"))?.status?.replicaOf?.message?.includes("a new approval") === true,
+    TIMEOUT_MS,
+  );
+  expect((await secret("west/orders-link"))?.metadata.name).toBeUndefined();
+  expect(await rootPassword("west/orders")).not.toBe(password);
+
+  await expect(renew(TENANT)).rejects.toThrow("could not confirm that you may edit east/orders");
+  await renew(DBA);
+  await untilLinked("west/orders");
 });
 
 const operation = (name: string, spec: object) => ({

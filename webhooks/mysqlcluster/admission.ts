@@ -8,7 +8,11 @@ import { warnGitOpsConflicts } from "../common/fieldManagers";
 import { buildClusterMetadataDefaults } from "./defaults";
 import { reviewClusterDeletion } from "./deletion";
 import { readClusterAdmissionFacts } from "./facts";
-import { protectAnnotations, validateWriterRoleAnnotations } from "./protectedAnnotations";
+import {
+  protectAnnotations,
+  validateApprovalRenewal,
+  validateWriterRoleAnnotations,
+} from "./protectedAnnotations";
 import { reviewClusterChange } from "./validate";
 
 export const clusterAdmission: AdmissionHandlers = {
@@ -26,6 +30,7 @@ export const clusterAdmission: AdmissionHandlers = {
     const problems = reviewClusterChange(after, before, facts);
     return [
       ...validateWriterRoleAnnotations(after, before),
+      ...validateApprovalRenewal(after, before, reader),
       ...warnGitOpsConflicts(after, before),
       ...problems,
     ];

@@ -4,6 +4,7 @@ import { readSignedApprovals } from "../../api/wire/signedApprovals";
 import { hasSpecValueChanged } from "../../api/plan/diff";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { LookupResult, AdmissionReader } from "../common/reader";
+import { readClustersLosingAccess } from "./approvalPlan";
 import { listPossiblyCollidingClusters } from "./collisions";
 import { readBootstrapBackups } from "./bootstrapBackups";
 import { listReferencedObjects, isSameObjectReference, type SpecObjectReference } from "./references";
@@ -32,12 +33,13 @@ export async function readClusterAdmissionFacts(
   const after = applyClusterDefaults(next.spec);
   const before = previous && applyClusterDefaults(previous.spec);
   if (before !== undefined && !hasSpecValueChanged(before, after)) return {};
-  const [storageClass, found, neighbours, backups, kubernetesMinor] = await Promise.all([
+  const [storageClass, found, neighbours, backups, kubernetesMinor, losingAccess] = await Promise.all([
     mayExpandVolumes(before, after) ? readStorageClass(after.storage.storageClass, reader) : undefined,
     readReferencedObjects(next, reader),
     readSimilarlyNamedClusters(next, previous, reader),
     readBootstrapBackups(next, previous, reader),
     before !== undefined && changesResources(before, after) ? readKubernetesMinor(reader) : undefined,
+    readClustersLosingAccess(next, previous, reader),
   ]);
   const missing = found.filter(({ object }) => object === null).map(({ reference }) => reference);
   const targets = found.flatMap(({ reference: { kind, namespace, name }, object }) =>
@@ -54,6 +56,7 @@ export async function readClusterAdmissionFacts(
     ...(kubernetesMinor !== undefined && { kubernetesMinor }),
     ...(targets.length > 0 && { targets: Object.fromEntries(targets) }),
     ...(approvals.length > 0 && { approvals }),
+    ...(losingAccess && { losingAccess }),
   };
 }
 

@@ -16,6 +16,7 @@ import { getImageSource, getCurrentAdoptedImage } from "../../api/mysql/catalog"
 import { resolveComponentImage } from "../../api/mysql/images";
 import { hasWaiver } from "../../api/kinds/waivers";
 import { formatCount } from "../../lib/formatCount";
+import { describeEndingApprovals } from "./approvalPlan";
 import { describeClonesAfterRestart } from "./emptyDir";
 import { describeWriteDowntime } from "./downtime";
 import { describeVolumeReplacements, describeVolumeExpansions } from "./volumePlan";
@@ -63,6 +64,7 @@ export function describeClusterChange({
   const lines = [
     ...steps.flatMap((step) => describeLifecycleStep(step, name)),
     ...describeOnlineChanges(steps, specs),
+    ...describeEndingApprovals({ next, previous, facts }),
     ...describeProxyChange(name, specs),
     ...describeVolumeExpansions(steps),
     ...describeExtraVolumeChanges(specs),

@@ -93,6 +93,11 @@ export function validateSourceClusterAccess({
     const target = facts.targets?.[`MySQLCluster ${cluster}`];
     const denial = target && findAccessDenial(requester, action, target);
     if (!denial) return [];
+    // The annotation is not needed here, because the author of a new reference approves it.
+    if (denial.reason === "Revoked") {
+      const remedy = `Add ${next.metadata.namespace} to its spec.allowedNamespaces, and apply this as a user who may edit ${cluster}.`;
+      return [rejectField([...path, "namespace"], denial.cause, { remedy })];
+    }
     const alternative =
       denial.reason === "NotTrusted" ? ` Or apply this as a user who may edit ${cluster}.` : "";
     return [rejectField([...path, "namespace"], denial.cause, { remedy: denial.remedy + alternative })];

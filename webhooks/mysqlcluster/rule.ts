@@ -21,6 +21,8 @@ export interface ClusterAdmissionFacts {
   readonly targets?: Readonly<Record<string, AccessTarget>>;
   /** What the author of this request has approved. */
   readonly approvals?: readonly AccessApproval[];
+  /** If namespaces are removed from this cluster's lists: the clusters in them, and possibly others. */
+  readonly losingAccess?: { readonly clusters: readonly MySQLCluster[]; readonly isComplete: boolean };
   /** For a new cluster that is restored, the selected backup and others that may be newer. */
   readonly backups?: readonly BackupResourceView[];
   /** The time of the request. */

@@ -2,8 +2,13 @@
  * Maintains `status.access`: which clusters in other namespaces this one was approved to follow or clone
  * (docs/adr/0042-cross-namespace-access.md). It runs before anything that asks for access.
  */
-import { findAccessApproval, formatQualifiedName, type AccessApproval } from "../../../api/kinds/access";
 import { allowsNamespace } from "../../../api/kinds/allowedNamespaces";
+import {
+  formatQualifiedName,
+  judgeApprovals,
+  listKnownClusterIds,
+  type AccessApproval,
+} from "../../../api/kinds/approvals";
 import { listCrossNamespaceSources, isSameAccessRequest } from "../../../api/kinds/clusterSources";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { ANNOTATION } from "../../../api/kinds/labels";
@@ -12,6 +17,7 @@ import { toCanonicalJson } from "../../../api/kinds/sortedJson";
 import { readSignedApprovals } from "../../../api/wire/signedApprovals";
 import { isForbiddenError } from "../../../lib/kube/errors";
 import { toObjectRef } from "../../../lib/kube/objects";
+import { trackApprovalUse } from "./approvalsUse";
 import { buildClusterRef, parseNamespacedClusterName } from "./siteClients";
 import type { ReconcileDependencies } from "./dependencies";
 import type { ClusterStatus } from "./status/facts";
@@ -33,8 +39,9 @@ export async function recordAccessApprovals(
   const signed = stored.metadata.deletionTimestamp ? [] : readSignedApprovals(stored, approvalKey);
   const approvals: AccessApproval[] = [];
   for (const candidate of candidates) {
-    const approval = decideApproval(stored, candidate, signed, await readOther(kube, candidate.cluster));
-    if (approval) approvals.push(approval);
+    const other = await readOther(kube, candidate.cluster);
+    const approval = decideApproval(stored, candidate, signed, other);
+    if (approval) approvals.push(trackApprovalUse(stored, approval, other));
   }
   let cluster = stored;
   if (candidates.length > 0 && toCanonicalJson({ approvals }) !== toCanonicalJson({ approvals: recorded })) {
@@ -80,14 +87,28 @@ function decideApproval(
   other: MySQLCluster | undefined,
 ): AccessApproval | undefined {
   if (!isNeeded(cluster, request, other)) return undefined;
-  const known = [...signed, ...(cluster.status?.access?.approvals ?? [])];
-  const own = known.find((one) => isSameAccessRequest(one, request));
-  if (own || !other) return own;
-  const reverse = findAccessApproval(cluster, request.action, other);
-  if (reverse) return { ...reverse, cluster: request.cluster };
+  const matches = (one: AccessApproval): boolean => isSameAccessRequest(one, request);
+  const [given, own] = [signed.find(matches), cluster.status?.access?.approvals?.find(matches)];
+  // The annotation is read again if its removal failed, and must not revive the approval that it delivered.
+  if (given && (!own || given.approvedAt !== own.approvedAt)) return given;
+  if (!other) return own;
+  const verdict = judgeApprovals(cluster, request.action, other);
+  if (verdict.is === "valid" && verdict.approval !== own)
+    return copyApproval(cluster, verdict.approval, request) ?? own;
+  if (own || verdict.is !== "absent") return own;
   return predatesApprovals(cluster, request) && allowsNamespace(other, cluster.metadata.namespace)
     ? request
     : undefined;
+}
+
+/** Copies the other cluster's record. A new object has to receive its ID first, because it may be unrelated. */
+function copyApproval(
+  cluster: MySQLCluster,
+  { clusterId, ...approval }: AccessApproval,
+  request: AccessApproval,
+): AccessApproval | undefined {
+  const isKnown = clusterId === undefined || listKnownClusterIds(cluster).includes(clusterId);
+  return isKnown ? { ...approval, cluster: request.cluster } : undefined;
 }
 
 /** An approval ends with the relationship, so that it cannot serve a later cluster of the same name. */

@@ -104,7 +104,14 @@ test("populates exactly the status fields that the CRD describes", () => {
       { name: "shop-2", role: "replica" as const, ready: true, restartingSince: "2026-11-21T11:59:00Z" },
     ],
   };
-  const approvals = [{ action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada" }];
+  const use = {
+    clusterId: "a",
+    replaced: true,
+    grants: [{ by: "dc1/shop", listedSince: at, revoked: true }],
+  };
+  const approvals = [
+    { action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada", approvedAt: at, ...use },
+  ];
   const cluster = {
     ...buildSampleCluster({ services: { binlog: {} }, logs: { binary: { maxSize: "1Gi" } } }),
     status: { ...former, access: { approvals } },

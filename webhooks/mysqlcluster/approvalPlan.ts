@@ -1,0 +1,59 @@
+/** Describes the approvals that end when namespaces are removed from a cluster's lists (docs/adr/0080). */
+import { formatQualifiedName, judgeApprovals } from "../../api/kinds/approvals";
+import { listRemovedNamespaces, listsNamespace, NAMESPACE_WILDCARD } from "../../api/kinds/listedNamespaces";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
+import type { AdmissionReader } from "../common/reader";
+import { formatPlanList } from "./planFormat";
+import type { ClusterAdmissionChange, ClusterAdmissionFacts } from "./rule";
+
+/** For more namespaces than this, one request lists the clusters of all namespaces. */
+const MAX_LIST_REQUESTS = 8;
+/** Further approvals are counted, so that restarts and data loss are never cut from the plan. */
+const MAX_NAMED_APPROVALS = 8;
+
+export async function readClustersLosingAccess(
+  next: MySQLCluster,
+  previous: MySQLCluster | undefined,
+  reader: AdmissionReader,
+): Promise<ClusterAdmissionFacts["losingAccess"]> {
+  const removed = previous ? listRemovedNamespaces(next, previous) : [];
+  if (removed.length === 0) return undefined;
+  const listsAll = removed.includes(NAMESPACE_WILDCARD) || removed.length > MAX_LIST_REQUESTS;
+  const lists = await Promise.all(
+    (listsAll ? [undefined] : removed).map((namespace) =>
+      reader.list<MySQLCluster>("MySQLCluster", namespace),
+    ),
+  );
+  return { clusters: lists.flatMap((list) => list ?? []), isComplete: !lists.includes(undefined) };
+}
+
+export function describeEndingApprovals({
+  next,
+  previous,
+  facts,
+}: ClusterAdmissionChange): ValidationProblem[] {
+  if (previous === undefined || facts.losingAccess === undefined) return [];
+  const { clusters, isComplete } = facts.losingAccess;
+  const ending = clusters
+    .filter(
+      ({ metadata: { namespace } }) =>
+        listsNamespace(previous, namespace) && !listsNamespace(next, namespace),
+    )
+    .flatMap((cluster) =>
+      (["replicate", "clone"] as const)
+        .filter((action) => judgeApprovals(cluster, action, previous).is === "valid")
+        .map((action) => `${formatQualifiedName(cluster)} (${action})`),
+    );
+  const unnamed = ending.length - MAX_NAMED_APPROVALS;
+  const items = [
+    ...ending.slice(0, MAX_NAMED_APPROVALS),
+    ...(unnamed > 0 ? [`${unnamed} more`] : []),
+    ...(isComplete ? [] : ["any in the removed namespaces that could not be read"]),
+  ];
+  if (items.length === 0) return [];
+  return [
+    ...formatPlanList({ head: "approvals that end", items, glue: ", ", tail: "" }),
+    "irreversible: listing a namespace again restores no approval; change the passwords that it received",
+  ].map((line) => createPlanEntry(["spec", "allowedNamespaces"], line));
+}
