@@ -4,7 +4,6 @@ import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { API_VERSION } from "../../../api/kinds/names";
 import { parseArchiveHolds } from "../../../api/wire/archiveHolds";
 import type { StoredKubeEvent } from "../../../lib/kube/events";
-import type { KubeObject } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
@@ -27,7 +26,7 @@ const hoursAgo = (hours: number): string => new Date(harness.nowMs - hours * HOU
 function put(kind: string, key: string, fields: object): void {
   const [namespace, name] = key.split("/");
   const metadata = { namespace, name, labels: { [LABEL.cluster]: "shop" } };
-  harness.kube.put({ apiVersion: API_VERSION, kind, metadata, ...fields } as KubeObject);
+  harness.kube.put({ apiVersion: API_VERSION, kind, metadata, ...fields });
 }
 
 function putBackup(key: string, ageHours: number, spec: object = {}, status: object = {}): string {
@@ -104,7 +103,7 @@ describe("a request to prune", () => {
     harness.kube.list = (query) =>
       query.kind === "MySQLRestore" ? Promise.reject(new KubeError(403, "list", "Forbidden")) : list(query);
     harness.reportArchiveState({ pruneRequest: "first" });
-    await harness.run().catch(() => undefined);
+    await harness.run();
     expect(readHolds()).toBeUndefined();
   });
 });
@@ -122,6 +121,8 @@ describe("reports", () => {
     (harness.kube.all("Event") as StoredKubeEvent[]).filter((event) => event.reason === reason);
 
   test("a hole that no backup follows in Recoverable", async () => {
+    putBackup("retail/nightly", 1, {}, { endTime: hoursAgo(1) });
+    await harness.sweep();
     harness.reportArchiveState({ hole, gap: hole });
     await harness.run();
     expect(harness.condition("Recoverable")).toMatchObject({

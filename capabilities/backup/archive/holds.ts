@@ -1,5 +1,6 @@
 /** Answers the archiver's request to prune with the backups whose segments must stay (ADR 0077). */
 import { isDeepStrictEqual } from "node:util";
+import { formatQualifiedName } from "../../../api/kinds/access";
 import { getPathFolder } from "../../../api/kinds/backupFolder";
 import { LABEL } from "../../../api/kinds/labels";
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
@@ -15,6 +16,8 @@ import {
   parseArchiveHolds,
   type ArchiveHolds,
 } from "../../../api/wire/archiveHolds";
+import { getErrorMessage } from "../../../lib/errorMessage";
+import type { ControllerLogger } from "../../../lib/kube/log";
 import { toObjectRef, type KubeObject, type Pod } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
@@ -26,6 +29,7 @@ interface HoldContext {
   readonly kube: Pick<KubeClient, "get" | "list" | "patch">;
   readonly cluster: MySQLCluster;
   readonly now: Date;
+  readonly log?: ControllerLogger;
 }
 
 export interface ArchiveLocation {
@@ -42,7 +46,12 @@ export async function answerPruneRequest(
 ): Promise<void> {
   const request = parseArchiverState(pod)?.pruneRequest;
   if (request === undefined) return;
-  const paths = await listHeldPaths(context, location);
+  // Pruning can wait, and the archiver's state must still reach the status.
+  const paths = await listHeldPaths(context, location).catch((error: unknown) => {
+    const details = { cluster: formatQualifiedName(context.cluster), error: getErrorMessage(error) };
+    context.log?.warn(details, "cannot list the restores, so the binary log archive is not pruned");
+  });
+  if (!paths) return;
   const before = parseArchiveHolds(pod.metadata.annotations);
   if (before?.request === request && isDeepStrictEqual(before.paths, paths)) return;
   const holds: ArchiveHolds = { request, at: context.now.toISOString(), paths };
@@ -69,8 +78,8 @@ export async function listHeldPaths(context: HoldContext, location: ArchiveLocat
   const paths = selectLastDurablePaths(backups, { cluster, now, ...location });
   for (const { namespace, backup: name, path = "" } of replays) {
     const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace };
-    const source = name === undefined ? path : (await kube.get<MySQLBackup>({ ...ref, name }))?.status?.path;
-    paths.push(joinStorePath(source ?? ""));
+    const backup = name === undefined ? undefined : await kube.get<MySQLBackup>({ ...ref, name });
+    if (backup?.spec.method !== "dump") paths.push(joinStorePath(backup?.status?.path ?? path));
   }
   return [...new Set(paths.filter((path) => getPathFolder(path) === location.folder))].sort();
 }

@@ -343,12 +343,13 @@ describe("the archive's base backup", () => {
     kind: "MySQLBackupSchedule",
     spec: scheduleSpec,
   } as const;
+  const getPath = (name: string): string => `${w.cluster().status?.clusterId}/base/${name}`;
   const addScheduledBackup = (name: string, day: number) => {
     w.createBackup(name);
     const backup = w.backup(name)!;
     const startTime = `2026-11-${day}T02:00:00Z`;
     const labels = { ...backup.metadata.labels, "porpoise.dev/schedule": "nightly" };
-    const status = { phase: "Succeeded", path: `c/base/${name}`, startTime, endTime: startTime };
+    const status = { phase: "Succeeded", path: getPath(name), startTime, endTime: startTime };
     w.kube.put({ ...backup, metadata: { ...backup.metadata, labels }, status } as KubeObject);
   };
   const left = () => w.kube.all("MySQLBackup").map(({ metadata }) => metadata.name);
@@ -366,7 +367,7 @@ describe("the archive's base backup", () => {
     await w.sweep();
     await w.sweep();
     expect(left()).toEqual(["of-18", "of-19", "of-20"]);
-    w.reportArchiveState({ needs: ["c/base/of-19"] });
+    w.reportArchiveState({ needs: [getPath("of-19")] });
     await w.run();
     await w.sweep();
     await w.sweep();

@@ -183,8 +183,9 @@ export class GcsBackend implements ObjectStoreBackend {
       const { data } = await this.requests.send((abortOptions) =>
         this.call<Listing>({ ...abortOptions, url: this.objects, params }),
       );
-      // The library returns a body that is not valid JSON as a string.
-      if (typeof data !== "object" || data === null) throw createIncompleteListingError(this.place);
+      // The library returns a body that is not JSON as a string or a Blob.
+      if (Object.getPrototypeOf(data ?? "") !== Object.prototype)
+        throw createIncompleteListingError(this.place);
       for (const { name, size, updated } of data.items ?? [])
         yield { key: name, bytes: Number(size), storedAt: new Date(updated) };
       yield* (data.prefixes ?? []).map(buildFolderEntry);

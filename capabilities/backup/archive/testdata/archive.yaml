@@ -161,6 +161,17 @@ spec:
                 matchLabels:
                   porpoise.dev/claim: backups
               topologyKey: kubernetes.io/hostname
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 50
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    porpoise.dev/cluster: shop
+                    app.kubernetes.io/component: instance
+                  matchExpressions:
+                    - key: porpoise.dev/pool
+                      operator: DoesNotExist
+                topologyKey: kubernetes.io/hostname
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -1,11 +1,13 @@
 /**
- * A volume is rolled back to an older copy, so mysqld assigns the same GTIDs to different transactions. Real
- * agent, mysqld, archiver and Jobs: every restore returns a state that existed, or is refused.
+ * A volume is rolled back to an older copy, so mysqld assigns the same GTIDs to different transactions, or the
+ * store loses segments. Real agent, mysqld, archiver and Jobs: every restore returns a state that existed, or is
+ * refused.
  */
 import { cp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
+import { formatSegmentNumber } from "../../../../api/wire/archive";
 import type { RestoreTarget } from "../../../../api/wire/backups";
 import {
   COPIED_DATA_MYSQLD_OPTIONS,
@@ -156,4 +158,30 @@ test("does not combine the archive with a backup of abandoned transactions that 
   expect(rows).toMatchObject({ early: 3, kept: 40 });
   expect(rows).not.toHaveProperty("unarchived");
   expect(await restore({ latest: true }, abandonedBackup)).toMatch(/does not belong to timeline/);
+});
+
+test("reports a lost segment, archives the newest one again, and restores on each side of the hole", async () => {
+  await archiveAll();
+  await backUp("44444444");
+  for (const label of ["before", "within", "after"]) {
+    await insert(label, 2);
+    await archiveAll();
+  }
+  const { pieces, folder } = archive!;
+  const [within, after] = [pieces.at(-2)!, pieces.at(-1)!];
+  await rm(join(folder, within.data));
+  await rm(join(folder, `${formatSegmentNumber(after.number)}.json`));
+
+  const { gap, to: time } = await archiveAll();
+  expect(gap).toMatchObject({ firstMissing: within.number, number: after.number });
+  expect(archive?.pieces.at(-1)?.gtids).toBe(after.gtids);
+
+  await backUp("55555555");
+  await insert("newest", 2);
+  const state = await archiveAll();
+  expect([state.gap, state.hole?.firstMissing]).toEqual([undefined, within.number]);
+  expect(await restore({ latest: true })).toMatchObject({ before: 2, within: 2, after: 2, newest: 2 });
+  const earlier = await restore({ time });
+  expect(earlier).toMatchObject({ before: 2 });
+  expect(earlier).not.toHaveProperty("within");
 });
