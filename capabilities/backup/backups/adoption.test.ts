@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
+import { buildIdleSchedule } from "../../../test/kit/controller/retentionFixtures";
 import { selectBackupsToPrune } from "./schedule";
 
 const PATH = "5e0c/base/20261120T110000Z-0000000a";
@@ -47,7 +48,7 @@ test("retention expires an adopted backup by its original time and deletes its d
     metadata: { name: "newer", namespace: "retail" },
     status: { ...old.status, startTime: "2026-11-20T11:00:01Z" },
   };
-  const schedule = { spec: { cluster: "shop", schedule: "0 3 * * *", keep: { last: 1 } } };
+  const schedule = buildIdleSchedule({ keep: { last: 1 } });
   expect(selectBackupsToPrune(schedule, [old, newer], new Date(w.nowMs))).toEqual([old]);
   await deleteOldBackup(w);
   expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path: PATH, store: { bucket: "shop-mysql" } });

@@ -16,6 +16,11 @@ import { buildSucceededBackupStatus } from "./status";
 
 const DAY_MS = 86_400_000;
 const EXPIRING = { spec: { expires: "1d" } };
+const SNAPSHOT = {
+  apiVersion: "snapshot.storage.k8s.io/v1",
+  kind: "VolumeSnapshot",
+  metadata: { name: "disk", namespace: "retail" },
+};
 
 let w: BackupTestHarness;
 beforeEach(() => {
@@ -63,6 +68,7 @@ describe.each([
     ["a backup from the future", { status: { startTime: onDay(29), dataTime: onDay(29) } }],
   ] as const)("does not replace the last complete backup with %s", async (_kind, more) => {
     put(buildServingCluster("real", {}, { allowedNamespaces: ["guest"] }));
+    put(SNAPSHOT);
     add("newer", 3, more);
     expect(await sweepAfterDays()).toContain("real");
     expect(w.backup("older")).toBeUndefined();
@@ -160,9 +166,8 @@ test.each([
   ["has lost its labels", undefined],
   ["cannot be read", new KubeError(403, "get", "forbidden")],
 ])("a backup does not fail because its VolumeSnapshot %s", async (_, error) => {
-  const metadata = { name: "disk", namespace: "retail" };
   put(backup("snap", 1, { status: { snapshot: "disk" } }));
-  put({ apiVersion: "snapshot.storage.k8s.io/v1", kind: "VolumeSnapshot", metadata });
+  put(SNAPSHOT);
   const get = w.kube.get.bind(w.kube);
   w.kube.get = (ref) => (error && ref.kind === "VolumeSnapshot" ? Promise.reject(error) : get(ref));
   await sweepAfterDays();
@@ -178,4 +183,18 @@ test.each([
   const result = { ...SUCCESSFUL_BACKUP_RESULT, dataAt: jobTime, endedAt: jobTime };
   const status = buildSucceededBackupStatus(backup("x", 5), result, new Date(onDay(5, "04:00:00")));
   expect(status).toMatchObject({ dataTime, endTime });
+});
+
+test.each([
+  ["behind", onDay(1)],
+  ["ahead", onDay(29)],
+])("a backup is dated correctly although the controller's clock is %s", (_, wrong) => {
+  const right = onDay(5, "02:32:00");
+  const result = { ...SUCCESSFUL_BACKUP_RESULT, begunAt: right, dataAt: right, endedAt: right };
+  const running = backup("x", 5, { status: { startTime: wrong } });
+  expect(buildSucceededBackupStatus(running, result, new Date(wrong))).toMatchObject({
+    startTime: right,
+    dataTime: right,
+    endTime: right,
+  });
 });

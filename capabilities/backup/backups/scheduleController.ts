@@ -82,26 +82,22 @@ export class BackupScheduleController {
       const { namespace } = schedule.metadata;
       const cluster = getRecordClusterKey(schedule);
       if (since) expected.push({ cluster, namespace, sinceMs: since.getTime() });
-      const newHistory =
-        clock &&
-        findHistoryWithoutBackup(
-          schedule,
-          this.known.getCluster?.(cluster),
-          backupsByCluster.get(cluster) ?? [],
-          now,
-        );
-      if (newHistory !== undefined) this.newHistories.set(getScheduleKey(schedule), newHistory);
+      const needsBackup = clock !== undefined && this.checkHistory(schedule, backupsByCluster.get(cluster));
       const expired = selectBackupsToPrune(schedule, own, now);
       expired.forEach((backup) => overdue.add(backup));
       const canPrune = expired.some((one) => one.status?.phase === "Failed" || !this.guard.isKept(one));
-      const isStatusOutdated =
-        (findLastBackupSuccessTime(own) !== undefined &&
-          findLastBackupSuccessTime(own) !== schedule.status?.lastSuccess) ||
-        getReadyMessage(schedule)?.endsWith(describeLatestBackupFailure(own)) === false;
-      if (isStatusOutdated || canPrune || newHistory !== undefined) this.loop.add(schedule);
+      if (needsBackup || canPrune || isStatusOutdated(schedule, own)) this.loop.add(schedule);
     }
     this.known.book.setExpectations(expected);
     return overdue;
+  }
+
+  /** Returns true if the cluster has a new history that the schedule should back up, and remembers that. */
+  private checkHistory(schedule: Schedule, backups: readonly MySQLBackup[] = []): boolean {
+    const cluster = this.known.getCluster?.(getRecordClusterKey(schedule));
+    const history = findHistoryWithoutBackup(schedule, cluster, backups, this.ports.now());
+    if (history !== undefined) this.newHistories.set(getScheduleKey(schedule), history);
+    return history !== undefined;
   }
 
   private async reconcile(schedule: Schedule, now: Date): Promise<undefined> {
@@ -168,6 +164,12 @@ export class BackupScheduleController {
       throw error;
     }
   }
+}
+
+function isStatusOutdated(schedule: Schedule, own: readonly MySQLBackup[]): boolean {
+  const success = findLastBackupSuccessTime(own);
+  if (success !== undefined && success !== schedule.status?.lastSuccess) return true;
+  return getReadyMessage(schedule)?.endsWith(describeLatestBackupFailure(own)) === false;
 }
 
 /** Returns undefined unless the schedule is ready. Otherwise it has a more important problem to report. */

@@ -11,11 +11,11 @@ import { formatDuration, parseDurationMs } from "../../../api/kinds/duration";
 import type { MySQLBackup, MySQLBackupStatus } from "../../../api/kinds/mysqlbackup";
 import { formatQuantity } from "../../../api/kinds/quantity";
 import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
-import { MAX_CLOCK_SKEW_MS } from "../../../api/plan/recoverable";
 import { computeBackoffMs } from "../../../lib/backoff";
 import { ensureFullStop, formatJobProgress, type SuccessfulJobResult } from "../jobs/progress";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";
+import { decideBackupTimes } from "./backupTimes";
 import type { BaseChoice } from "./chooseBase";
 
 /** Length limits from the CRD schema. */
@@ -162,15 +162,12 @@ export function buildSucceededBackupStatus(
   now: Date,
 ): MySQLBackupStatus {
   const { progress: _over, ...status } = withReportedType(backup.status ?? {}, result);
-  const { gtids, version, storedBytes, dataBytes, endedAt } = result;
-  const ended = parseJobTime(endedAt, backup, now) ?? now;
+  const { gtids, version, storedBytes, dataBytes } = result;
+  const times = decideBackupTimes(backup, result, now);
   const size = formatQuantity(storedBytes);
   const method = getEffectiveBackupMethod(backup);
   const isDump = method === "dump";
-  // A snapshot is requested as the backup starts.
-  const copied = method === "snapshot" ? undefined : parseJobTime(result.dataAt, backup, now);
-  const dataTime = copied ? formatRfc3339(copied) : status.startTime;
-  const took = describeDuration(status, ended);
+  const took = describeDuration(times, new Date(times.endTime));
   const detail = isDump
     ? `Dumped with mysqld ${version} from a clone of the data.`
     : `Verified by starting mysqld ${version} on the data.`;
@@ -187,18 +184,10 @@ export function buildSucceededBackupStatus(
     verified: !isDump,
     // The storage provider does not report how much space a snapshot uses.
     ...(method !== "snapshot" && { size }),
-    ...(dataTime !== undefined && { dataTime }),
-    endTime: formatRfc3339(ended),
+    ...times,
     observedGeneration: backup.metadata.generation,
     conditions: buildFinalConditions(status, [HEALTHY_REASON, HEALTHY_REASON], message, now),
   };
-}
-
-/** Rejects a time from a Job whose clock is wrong, because it would decide when the backup and others expire. */
-function parseJobTime(text: string | undefined, { metadata }: MySQLBackup, now: Date): Date | undefined {
-  const ms = Date.parse(text ?? "");
-  const isEarly = ms < Date.parse(metadata.creationTimestamp ?? "") - MAX_CLOCK_SKEW_MS;
-  return ms <= now.getTime() + MAX_CLOCK_SKEW_MS && !isEarly ? new Date(ms) : undefined;
 }
 
 function describeType({ base, noDifferential }: MySQLBackupStatus): string {

@@ -14,12 +14,13 @@ export const FOLLOW_UP_FORMS = {
   accept: {
     title: "Accept the restored data",
     verb: "Accept and delete the previous data",
-    about: "Keeps the restored data and deletes the data from before the restore. This cannot be undone.",
+    about: "Keeps the restored data and deletes any data that it replaced. This cannot be undone.",
   },
   revert: {
     title: "Revert to the previous data",
     verb: "Revert the restore",
-    about: "Returns to the data from before the restore. Everything written since the restore is lost.",
+    about:
+      "Drops the restored data and puts back any data that it replaced. Everything written to the restored data is lost.",
   },
 } as const;
 

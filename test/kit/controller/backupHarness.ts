@@ -63,7 +63,7 @@ export class BackupTestHarness extends JobTestHarness {
     const rules: BackupValidator = (backup, cluster) => this.rules(backup, cluster);
     this.archives = new ArchiveProgressCache();
     const { archives } = this;
-    const getCluster = () => this.kube.find<MySQLCluster>("MySQLCluster retail/shop") ?? null;
+    const getCluster = (key: string) => this.kube.find<MySQLCluster>(`MySQLCluster ${key}`) ?? null;
     const isNeeded = createRequiredBackupCheck(archives, getCluster, () => new Date(this.nowMs));
     const listClusters = () => this.kube.all("MySQLCluster") as unknown as MySQLCluster[];
     const known = { open: this.open, book: this.book, rules, isNeeded, getCluster, listClusters };
