@@ -9,7 +9,6 @@
  * the error is written as JSON to the termination message, and the exit code is 0 or 1.
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { ARCHIVE_ANNOTATION, type ArchiveState } from "../../api/wire/archiveState";
 import type { ArchiverConfig } from "../../api/wire/archive";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
 import type { CloneJobConfig } from "../../api/wire/clone";
@@ -31,6 +30,7 @@ import type { AdoptSnapshotConfig, SnapshotJobConfig } from "../../api/wire/snap
 import type { SchemaCheckJobConfig } from "../../api/wire/upgradeCheck";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { runArchiver } from "./archiver/archiver";
+import { createArchiveStateReporter } from "./archiver/podReporter";
 import { extractBackupPaths, resolveBasePath } from "./catalog/layout";
 import { deleteBackupUnlessNeeded, summariseDifferentials } from "./differential/dependants";
 import { takePhysicalBackup, type BackupJobDependencies } from "./physical/backup";
@@ -125,8 +125,8 @@ const STORE_COMMANDS = {
 } as const;
 
 function buildJobResult(path: string, manifest: BackupManifest | DumpManifest): BackupJobResult {
-  const { gtids, version, dataBytes, storedBytes, begunAt, endedAt } = manifest;
-  const summary = { path, version, dataBytes, storedBytes, begunAt, endedAt };
+  const { gtids, version, dataBytes, storedBytes, begunAt, dataAt, endedAt } = manifest;
+  const summary = { path, version, dataBytes, storedBytes, begunAt, dataAt, endedAt };
   return gtids.length > MAX_MESSAGE_LENGTH ? summary : { ...summary, gtids };
 }
 
@@ -248,15 +248,8 @@ async function archive(config: ArchiverConfig, signal: AbortSignal): Promise<obj
   const deadline = new Promise<void>((resolve) => {
     signal.addEventListener("abort", () => void setTimeout(resolve, FINAL_SEGMENT_TIMEOUT_MS));
   });
-  const annotatePod = createPodAnnotationWriter(process.env, ARCHIVE_ANNOTATION);
-  let lastProblem: string | undefined;
-  const tell = (state: ArchiveState): Promise<void> => {
-    if (state.problem !== lastProblem)
-      console.error(`${state.at} ${state.problem ?? "binary log archiving has resumed"}`);
-    lastProblem = state.problem;
-    return annotatePod(state);
-  };
-  await Promise.race([runArchiver(config, { signal, reportState: tell }), deadline]);
+  const reportState = createArchiveStateReporter(process.env);
+  await Promise.race([runArchiver(config, { signal, reportState }), deadline]);
   return {};
 }
 
