@@ -73,11 +73,7 @@ export async function ensureArchiver(
   const others = await applier.applyAll(buildArchiverRbac(input, made, names));
   const config = getConfigAnnotation(wanted.spec?.template);
   const pod = pods.find((one) => getConfigAnnotation(one) === config);
-  if (pod) {
-    const store = asked.store ?? cluster.spec.backup?.stores?.[0]?.name;
-    await recordArchiveWarnings(context, pod);
-    await answerPruneRequest(context, pod, { folder: getBackupFolder(cluster, clusterId), store });
-  }
+  await respondToArchiver(context, asked, pod);
   const report = await observeArchiver(context, made, { pod, needy });
   // The original credentials may have changed since they were copied.
   const isNew = getConfigAnnotation(stored?.spec?.template) !== config || report.state?.problem !== undefined;
@@ -89,6 +85,18 @@ export async function ensureArchiver(
     preflightProblem,
     ...(others.length > 0 && { foreign: others }),
   };
+}
+
+async function respondToArchiver(
+  context: ReconcileContext,
+  settings: ArchiveSettings,
+  pod: Pod | undefined,
+): Promise<void> {
+  if (!pod) return;
+  const { cluster, clusterId } = context;
+  const store = settings.store ?? cluster.spec.backup?.stores?.[0]?.name;
+  await recordArchiveWarnings(context, pod);
+  await answerPruneRequest(context, pod, { folder: getBackupFolder(cluster, clusterId), store });
 }
 
 /**

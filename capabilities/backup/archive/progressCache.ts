@@ -35,6 +35,12 @@ export interface ArchiveMetrics {
   readonly toSeconds?: number;
 }
 
+/** With a clock that is ahead, the archiver would release backups too early, so no report counts. */
+function selectReport(state?: ArchiveState, previous?: ArchiveState, now?: Date): ArchiveState | undefined {
+  if (state?.needs === undefined) return previous;
+  return now && Date.parse(state.at) > now.getTime() + MAX_CLOCK_SKEW_MS ? undefined : state;
+}
+
 export class ArchiveProgressCache {
   private readonly entries = new Map<string, ArchiveProgress>();
 
@@ -47,10 +53,7 @@ export class ArchiveProgressCache {
   ): void {
     if (!archive) return void this.entries.delete(cluster);
     const previous: Partial<ArchiveProgress> = this.entries.get(cluster) ?? {};
-    // With a clock that is ahead, the archiver would release backups too early.
-    const isAhead =
-      now !== undefined && Date.parse(archive.state?.at ?? "") > now.getTime() + MAX_CLOCK_SKEW_MS;
-    const report = isAhead ? undefined : archive.state?.needs ? archive.state : previous.report;
+    const report = selectReport(archive.state, previous.report, now);
     const { from, to } = getStateIfRecoveryWindowKnown(archive.state) ?? {
       from: before?.restorableFrom,
       to: before?.restorableTo,

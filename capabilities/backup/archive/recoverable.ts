@@ -1,6 +1,6 @@
 /** The archive's contribution to the Recoverable condition. Pure. */
 import { resourceNames } from "../../../api/kinds/names";
-import type { TimelineForkCause } from "../../../api/wire/archiveState";
+import type { ArchiveGap, TimelineForkCause } from "../../../api/wire/archiveState";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import {
   falseCondition,
@@ -59,26 +59,25 @@ function describeGap(
   backup: ClusterStatus["backup"],
   now: Date,
 ): string | undefined {
-  const remedy = "Create a MySQLBackup to enable point-in-time recovery from that backup onwards.";
-  const gap = state?.gap;
-  if (gap?.fork) {
-    const { fork, until } = gap;
-    return `${FORK_TEXT[fork.cause]} The archive started timeline ${fork.timeline} at ${until}, and no earlier backup belongs to it. ${remedy}`;
-  }
-  if (gap?.firstMissing !== undefined)
-    return `${describeHole(gap)}, and no later point can be restored. ${remedy} If you have a copy of the objects, put them back instead.`;
-  if (gap?.isOtherKey)
-    return `Since ${gap.until} the archive has used a different encryption key from the backups, so no later point in time can be restored. ${remedy} Keep the previous key to restore to earlier times.`;
-  if (gap) {
-    const since = gap.after === undefined ? "up " : `from ${gap.after} `;
-    const what = `Binary logs ${since}to ${gap.until} were purged before they were archived`;
-    return `${what}, so no point in that period can be restored. ${remedy}`;
-  }
+  if (state?.gap) return describeOpenGap(state.gap);
   const hasNoBaseBackup = state && state.from === undefined && state.problem === undefined;
   const lastMs = Date.parse(backup?.last ?? "");
   // A cluster that has no backup at all is reported by the backups reconciler.
   if (!hasNoBaseBackup || !(now.getTime() - lastMs > BACKUP_DISCOVERY_MS)) return undefined;
   return "Point-in-time recovery is unavailable because the archive's store has no base backup for the archived binary logs. Create a MySQLBackup in that store.";
+}
+
+function describeOpenGap(gap: ArchiveGap): string {
+  const remedy = "Create a MySQLBackup to enable point-in-time recovery from that backup onwards.";
+  const { fork, after, until } = gap;
+  if (fork)
+    return `${FORK_TEXT[fork.cause]} The archive started timeline ${fork.timeline} at ${until}, and no earlier backup belongs to it. ${remedy}`;
+  if (gap.firstMissing !== undefined)
+    return `${describeHole(gap)}, and no later point can be restored. ${remedy} If you have a copy of the objects, put them back instead.`;
+  if (gap.isOtherKey)
+    return `Since ${until} the archive has used a different encryption key from the backups, so no later point in time can be restored. ${remedy} Keep the previous key to restore to earlier times.`;
+  const since = after === undefined ? "up " : `from ${after} `;
+  return `Binary logs ${since}to ${until} were purged before they were archived, so no point in that period can be restored. ${remedy}`;
 }
 
 function explainLag(

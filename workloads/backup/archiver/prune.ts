@@ -124,6 +124,10 @@ export async function removeLeftovers(
   }
 }
 
+/** Returns the first number from this one on that is not in a hole. */
+const skipHole = ({ holes = [] }: ArchiveProgress, from: number): number =>
+  holes.find(({ firstMissing = 0, number }) => firstMissing <= from && from < number)?.number ?? from;
+
 /**
  * Returns the number of the first segment after the backup. A binary search works because the previous GTIDs
  * only grow from one segment to the next, except where the history restarts, which is recorded as a gap.
@@ -144,10 +148,7 @@ export async function findFirstNeededSegment(
   let from = passed.at(-1)?.number ?? progress.first?.number ?? 0;
   for (let to = end; from < to;) {
     const middle = Math.ceil((from + to) / 2);
-    const hole = progress.holes?.find(
-      ({ firstMissing = 0, number }) => firstMissing <= middle && middle < number,
-    );
-    const probed = hole?.number ?? middle;
+    const probed = skipHole(progress, middle);
     const segment = probed <= to ? await read(probed) : undefined;
     if (segment && containsGtidSet(have, getGtidsBeforeSegment(segment))) from = probed;
     else to = middle - 1;

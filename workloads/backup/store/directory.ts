@@ -123,10 +123,7 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
       if (entry.isDirectory()) {
         const inside = `${key}/`;
         if (!inside.startsWith(prefix) && !prefix.startsWith(inside)) continue;
-        for await (const object of this.walk(inside, prefix)) {
-          yield object;
-          if (shallow) break;
-        }
+        yield* shallow ? takeFirst(this.walk(inside, prefix)) : this.walk(inside, prefix);
       } else if (key.startsWith(prefix)) {
         const found = await lstat(join(this.root, key)).catch((error: unknown) => {
           // Any other error would make an object that exists look deleted.
@@ -178,6 +175,13 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
 async function syncFolders(folder: string, made = ""): Promise<void> {
   await syncFolder(folder);
   if (folder.length >= made.length && made !== "") await syncFolders(dirname(folder), made);
+}
+
+async function* takeFirst<T>(items: AsyncIterable<T>): AsyncGenerator<T, void, void> {
+  for await (const item of items) {
+    yield item;
+    return;
+  }
 }
 
 /** Returns an empty list if the folder does not exist. */

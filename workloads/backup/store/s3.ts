@@ -9,6 +9,7 @@ import {
   GetObjectCommand,
   HeadObjectCommand,
   ListObjectsV2Command,
+  type ListObjectsV2Output,
   PutObjectCommand,
   S3Client,
   UploadPartCommand,
@@ -244,16 +245,21 @@ export class S3Backend implements ObjectStoreBackend {
         if (key !== undefined) yield { key, bytes, storedAt };
       for (const { Prefix: key } of response.CommonPrefixes ?? [])
         if (key !== undefined) yield buildFolderEntry(key);
-      next = response.NextContinuationToken || undefined;
-      // The SDK turns any other document, such as a proxy's error page, into an empty listing.
-      if (next === undefined && response.IsTruncated !== false)
-        throw createIncompleteListingError(this.place);
+      next = this.getNextToken(response);
     } while (next !== undefined);
   }
 
   async remove(key: string): Promise<void> {
     const command = new DeleteObjectCommand(this.locateObject(key));
     await this.requests.send((abortOptions) => this.client.send(command, abortOptions));
+  }
+
+  /** The SDK turns any other document, such as a proxy's error page, into an empty listing without these fields. */
+  private getNextToken(page: ListObjectsV2Output): string | undefined {
+    const { NextContinuationToken: next, IsTruncated: isTruncated, Name: bucket } = page;
+    if (next) return next;
+    if (isTruncated ?? bucket === undefined) throw createIncompleteListingError(this.place);
+    return undefined;
   }
 
   private readonly locateObject = (key: string) => ({ Bucket: this.bucket, Key: key });

@@ -156,7 +156,7 @@ describe("workload identity behind a proxy", () => {
       token: xml(
         "<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>issued</AccessKeyId><SecretAccessKey>key</SecretAccessKey></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>",
       ),
-      listing: xml("<ListBucketResult></ListBucketResult>"),
+      listing: xml("<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>"),
     },
     { kind: "gcs", token: oauthToken, listing: json({}) },
     {
