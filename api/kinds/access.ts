@@ -89,11 +89,25 @@ export function findAccessDenial(
     list.includes(namespace) || list.includes(NAMESPACE_WILDCARD);
   if (isIn(target.spec?.trustedNamespaces)) return undefined;
   const isAllowed = isIn(target.spec?.allowedNamespaces);
-  const verdict = level === "approved" ? judgeApprovals(requester, action, target) : undefined;
+  if (level !== "approved") return findListDenial({ namespace, name }, isAllowed, level === "trusted");
+  const verdict = judgeApprovals(requester, action, target);
+  if (verdict.is === "valid" || verdict.is === "absent")
+    return findListDenial({ namespace, name }, isAllowed, verdict.is === "absent");
   // A namespace that is not listed learns nothing about the cluster's identity.
-  if (verdict && verdict.is !== "valid" && verdict.is !== "absent")
-    return describeUnusableApproval(isAllowed ? verdict : { is: "revoked" }, { namespace, name });
-  const needsTrust = level === "trusted" || verdict?.is === "absent";
+  return describeUnusableApproval({ namespace, name }, isAllowed ? verdict : { is: "revoked" });
+}
+
+/** The requester's namespace and the target's qualified name. */
+interface AccessRequestNames {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+function findListDenial(
+  { namespace, name }: AccessRequestNames,
+  isAllowed: boolean,
+  needsTrust: boolean,
+): AccessDenial | undefined {
   if (isAllowed && !needsTrust) return undefined;
   const verb = isAllowed ? "trust" : "allow";
   const list = needsTrust ? "trustedNamespaces" : "allowedNamespaces";
@@ -110,8 +124,8 @@ export const findSwitchoverDenial = (one: AccessTarget, other: AccessTarget): Ac
   findAccessDenial(one, "replicate", other) ?? findAccessDenial(other, "replicate", one);
 
 function describeUnusableApproval(
+  { namespace, name }: AccessRequestNames,
   verdict: ApprovalVerdict,
-  { namespace, name }: { readonly namespace: string; readonly name: string },
 ): AccessDenial {
   if (verdict.is === "unidentified")
     return {

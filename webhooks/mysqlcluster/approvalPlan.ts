@@ -16,16 +16,17 @@ export async function readClustersLosingAccess(
   next: MySQLCluster,
   previous: MySQLCluster | undefined,
   reader: AdmissionReader,
-): Promise<ClusterAdmissionFacts["losingAccess"]> {
+): Promise<Pick<ClusterAdmissionFacts, "losingAccess">> {
   const removed = previous ? listRemovedNamespaces(next, previous) : [];
-  if (removed.length === 0) return undefined;
+  if (removed.length === 0) return {};
   const listsAll = removed.includes(NAMESPACE_WILDCARD) || removed.length > MAX_LIST_REQUESTS;
   const lists = await Promise.all(
     (listsAll ? [undefined] : removed).map((namespace) =>
       reader.list<MySQLCluster>("MySQLCluster", namespace),
     ),
   );
-  return { clusters: lists.flatMap((list) => list ?? []), isComplete: !lists.includes(undefined) };
+  const clusters = lists.flatMap((list) => list ?? []);
+  return { losingAccess: { clusters, isComplete: !lists.includes(undefined) } };
 }
 
 export function describeEndingApprovals({

@@ -56,7 +56,7 @@ export async function readClusterAdmissionFacts(
     ...(kubernetesMinor !== undefined && { kubernetesMinor }),
     ...(targets.length > 0 && { targets: Object.fromEntries(targets) }),
     ...(approvals.length > 0 && { approvals }),
-    ...(losingAccess && { losingAccess }),
+    ...losingAccess,
   };
 }
 

@@ -82,7 +82,6 @@ export async function protectAnnotations(
   previous: MySQLCluster | undefined,
   user: UserInfo,
   reader: AdmissionReader,
-  now = new Date(),
 ): Promise<Record<string, string>> {
   const annotations: Record<string, string> = { ...next.metadata.annotations };
   delete annotations[ANNOTATION.approval];
@@ -91,22 +90,32 @@ export async function protectAnnotations(
     if (stored !== undefined) annotations[key] ??= stored;
   }
   delete annotations[ANNOTATION.listedSince];
-  const listingTimes = previous && formatListingTimes(next, previous, now);
+  const listingTimes = previous && formatListingTimes(next, previous, new Date());
   if (listingTimes !== undefined) annotations[ANNOTATION.listedSince] = listingTimes;
   const memoryLimit = findAllowedMemoryLimit(next, previous);
   if (memoryLimit !== undefined) annotations[ANNOTATION.allowedMemoryLimit] = memoryLimit;
-  // Only the author of a reference can approve it: an administrator who edits a label has approved nothing.
+  const approvals = await reviewApprovals(next, previous, user, reader);
+  if (approvals.length > 0 && reader.approvalKey)
+    annotations[ANNOTATION.approval] = signApprovals(next, approvals, reader.approvalKey);
+  return annotations;
+}
+
+/** Only the author of a reference or a renewal approves: an administrator who edits a label has approved nothing. */
+async function reviewApprovals(
+  next: MySQLCluster,
+  previous: MySQLCluster | undefined,
+  user: UserInfo,
+  reader: AdmissionReader,
+): Promise<AccessApproval[]> {
   // The schema has not been checked yet, so the spec may be missing.
   const requester = { ...next, spec: { ...next.spec } };
   const sources = requestsRenewal(next, previous)
     ? listRenewableSources(requester)
     : listAddedClusterSources(requester, previous);
-  const author = { approvedBy: (user.username ?? "").slice(0, 256), approvedAt: now.toISOString() };
+  const author = { approvedBy: (user.username ?? "").slice(0, 256), approvedAt: new Date().toISOString() };
   const approvals: AccessApproval[] = [];
   for (const { action, cluster, namespace, name } of sources)
     if ((await reader.mayEditCluster?.(user, namespace, name)) === true)
       approvals.push({ action, cluster, ...author });
-  if (approvals.length > 0 && reader.approvalKey)
-    annotations[ANNOTATION.approval] = signApprovals(next, approvals, reader.approvalKey);
-  return annotations;
+  return approvals;
 }

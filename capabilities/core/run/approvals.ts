@@ -91,7 +91,16 @@ function decideApproval(
   const [given, own] = [signed.find(matches), cluster.status?.access?.approvals?.find(matches)];
   // The annotation is read again if its removal failed, and must not revive the approval that it delivered.
   if (given && (!own || given.approvedAt !== own.approvedAt)) return given;
-  if (!other) return own;
+  return other ? decideRecordedApproval(cluster, request, own, other) : own;
+}
+
+/** The other cluster's record takes the place of one that is missing here or has ended. */
+function decideRecordedApproval(
+  cluster: MySQLCluster,
+  request: AccessApproval,
+  own: AccessApproval | undefined,
+  other: MySQLCluster,
+): AccessApproval | undefined {
   const verdict = judgeApprovals(cluster, request.action, other);
   if (verdict.is === "valid" && verdict.approval !== own)
     return copyApproval(cluster, verdict.approval, request) ?? own;

@@ -1,5 +1,5 @@
 /** Tests the life of an approval through admission's annotations, the controller's record and the access decision. */
-import { beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { findAccessDenial } from "../../../api/kinds/access";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -21,7 +21,6 @@ const REQUESTS = {
 };
 
 let kube: ClusterTestHarness["kube"];
-let requests: number;
 
 const read = (site: Site) => kube.find<MySQLCluster>(`MySQLCluster ${site}/shop`)!;
 const remove = (site: Site) =>
@@ -41,12 +40,16 @@ async function admit(
     mayEditCluster: async () => username === "dba",
     approvalKey,
   };
-  const now = new Date((requests += 1) * 1_000);
-  const annotations = await protectAnnotations(next, previous, { username }, reader, now);
+  vi.setSystemTime(Date.now() + 1_000);
+  const annotations = await protectAnnotations(next, previous, { username }, reader);
   kube.put({ ...next, metadata: { ...next.metadata, annotations } });
 }
 
-async function create(site: Site, spec: object, { user = "owner", id = site as string } = {}): Promise<void> {
+async function create(
+  site: Site,
+  spec: object,
+  { user = "owner", id = site }: { user?: string; id?: string } = {},
+): Promise<void> {
   const annotations = id === "" ? {} : { [ANNOTATION.clusterId]: id };
   await admit(buildSampleCluster(spec, { namespace: site, annotations }), undefined, user);
 }
@@ -68,8 +71,9 @@ async function reconcile(...sites: Site[]): Promise<void> {
 
 beforeEach(() => {
   ({ kube } = new ClusterTestHarness());
-  requests = 0;
+  vi.useFakeTimers({ toFake: ["Date"] });
 });
+afterEach(() => void vi.useRealTimers());
 
 describe.each(["replicate", "clone"] as const)("an approval to %s", (action) => {
   async function useApproval(): Promise<void> {

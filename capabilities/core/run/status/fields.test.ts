@@ -113,8 +113,12 @@ test("populates exactly the status fields that the CRD describes", () => {
     { action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada", approvedAt: at, ...use },
   ];
   const cluster = {
-    ...buildSampleCluster({ services: { binlog: {} }, logs: { binary: { maxSize: "1Gi" } } }),
-    status: { ...former, access: { approvals } },
+    ...buildSampleCluster({
+      services: { binlog: {} },
+      logs: { binary: { maxSize: "1Gi" } },
+      backup: { stores: [{ name: "main", ref: { name: "shared" } }] },
+    }),
+    status: { ...former, backup: { timelineStarts: [at], timelineEnds: [at] }, access: { approvals } },
   };
   const status = computeTestClusterStatus(cluster, {
     ...ids,
