@@ -1,8 +1,9 @@
 /** Checks that the status reports the recovery window of the binary log archive correctly during faults. */
-import { chmodSync, existsSync } from "node:fs";
+import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import type { MySQLCluster } from "../../../../api/kinds/mysqlcluster";
+import type { BackupManifest } from "../../../../api/wire/backups";
 import type { KubeObject } from "../../../../lib/kube/objects";
 import { WRITE_LOAD_TABLE } from "../../../kit/clients/member";
 import { WriteLoadGenerator } from "../../../kit/clients/writers";
@@ -44,6 +45,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await writers?.stop();
   await deleteBackup("journal-first");
+  await deleteBackup("journal-second");
   await deleteCluster(JOURNAL);
 }, 300_000);
 
@@ -81,6 +83,14 @@ async function findStoreDirectory(): Promise<string> {
   const folder = join(path, FOLDER);
   if (!existsSync(folder)) throw new Error(`${CLAIM}: no directory ${folder} on this machine`);
   return folder;
+}
+
+/** Makes a backup two hours older, because `keep` is at least one hour. */
+function backdateManifest(file: string): void {
+  const manifest = JSON.parse(readFileSync(file, "utf8")) as BackupManifest;
+  const endedAt = new Date(Date.parse(manifest.endedAt) - 2 * 3_600_000).toISOString();
+  const times = { begunAt: endedAt, dataAt: endedAt, endedAt, lastTransaction: undefined };
+  writeFileSync(file, JSON.stringify({ ...manifest, ...times }));
 }
 
 clusterTest(
@@ -128,6 +138,27 @@ clusterTest(
     }
     const after = await waitUntilRestorable(2 * STATUS_TIMEOUT_MS);
     expect(after.restorableFrom).toBe(before.restorableFrom);
+  },
+  JOURNAL,
+);
+
+clusterTest(
+  "the archiver prunes up to the newest old backup once the controller has answered its request",
+  async () => {
+    await createBackupAndWait("journal-second", { cluster: JOURNAL.name });
+    const { clusterId = "" } = (await readCluster(JOURNAL))?.status ?? {};
+    const folder = join(await findStoreDirectory(), clusterId);
+    for (const name of readdirSync(join(folder, "base")))
+      backdateManifest(join(folder, "base", name, "manifest.json"));
+    const log = join(folder, "log");
+    const hasFirstSegment = (): boolean => readdirSync(log).some((name) => name.startsWith("0000000001"));
+    expect(hasFirstSegment()).toBe(true);
+    // The change replaces the archiver, which checks the store when it starts.
+    await patchClusterSpec(JOURNAL, { backup: { archive: { keep: "1h" } } });
+    await waitFor("pruning", { deadlineMs: 3 * STATUS_TIMEOUT_MS, everyMs: 1_000 }, async () =>
+      hasFirstSegment() ? "segment 1 is still stored" : { value: undefined },
+    );
+    expect((await waitUntilRestorable()).restorableFrom).toBeDefined();
   },
   JOURNAL,
 );
