@@ -71,6 +71,21 @@ spec:
                 - rule: has(self.databases) == has(oldSelf.databases) && (!has(self.databases) || self.databases == oldSelf.databases)
                   fieldPath: .databases
                   message: "spec.databases: cannot be changed after creation. Create a new MySQLRestore."
+                - rule: has(self.tables) == has(oldSelf.tables) && (!has(self.tables) || self.tables == oldSelf.tables)
+                  fieldPath: .tables
+                  message: "spec.tables: cannot be changed after creation. Create a new MySQLRestore."
+                - rule: has(self.into) == has(oldSelf.into) && (!has(self.into) || self.into == oldSelf.into)
+                  fieldPath: .into
+                  message: "spec.into: cannot be changed after creation. Create a new MySQLRestore."
+                - rule: "!has(self.tables) || !has(self.databases) && !has(self.followed)"
+                  fieldPath: .tables
+                  messageExpression: >-
+                    'spec.tables: cannot be combined with databases or followed; got ' + (has(self.databases) ?
+                    'databases' : 'followed') + '. Remove one of the fields.'
+                - rule: "!has(self.into) || has(self.tables)"
+                  fieldPath: .into
+                  messageExpression: >-
+                    'spec.into: requires tables; got ' + self.into + '. List the tables to copy, or remove into.'
                 - rule: has(self.skipGtids) == has(oldSelf.skipGtids) && (!has(self.skipGtids) || self.skipGtids == oldSelf.skipGtids)
                   fieldPath: .skipGtids
                   message: "spec.skipGtids: cannot be changed after creation. Create a new MySQLRestore."
@@ -194,6 +209,28 @@ spec:
                     Databases to restore. Other databases remain online. Defaults to everything in the backup.
                     Immutable.
                   items: { type: string, minLength: 1, maxLength: 64 }
+                tables:
+                  type: array
+                  minItems: 1
+                  maxItems: 100
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [database, name]
+                  description: >-
+                    Tables to restore. They replace the current tables unless into is set. Other tables remain online
+                    and unchanged. Immutable.
+                  items:
+                    type: object
+                    required: [database, name]
+                    properties:
+                      database: { type: string, minLength: 1, maxLength: 64, description: "Database that contained the table, without quotes." }
+                      name: { type: string, minLength: 1, maxLength: 64, description: "Name of the table, without quotes." }
+                into:
+                  type: string
+                  minLength: 1
+                  maxLength: 64
+                  description: >-
+                    Database that receives copies of the tables, without their triggers and foreign keys. It is created
+                    if necessary, and no existing table is replaced. Immutable.
                 skipGtids:
                   type: string
                   minLength: 1
@@ -207,7 +244,7 @@ spec:
                   maxLength: 32
                   description: >-
                     Must equal the cluster's name, to confirm that the data of a running cluster will be replaced.
-                    Immutable.
+                    Not required with into. Immutable.
                 conclude:
                   type: string
                   enum: [accept, revert]

@@ -1,4 +1,9 @@
-/** POST /v1/restore: the controller restores one member's volume in place. */
+/**
+ * The messages of a MySQLRestore: POST /v1/restore, with which the controller restores one member's volume in
+ * place, and the configuration of the Job that restores part of the data.
+ */
+import type { TableName } from "../mysql/tableName";
+import type { DatabaseRestoreConfig } from "./backups";
 import {
   objectSchema,
   booleanSchema,
@@ -48,3 +53,14 @@ export const IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
   keepsAccounts: trueOrAbsentSchema,
 });
 export type InPlaceRestoreResponse = InferMessage<typeof IN_PLACE_RESTORE_RESPONSE_SCHEMA>;
+
+export interface TableSelection {
+  readonly tables: readonly TableName[];
+  /** The database that receives copies of the tables. If unset, the tables replace the live ones. */
+  readonly into?: string;
+}
+
+/** The configuration of the `databases` command. With `selection`, `databases` is empty. */
+export interface PartialRestoreConfig extends DatabaseRestoreConfig {
+  readonly selection?: TableSelection;
+}

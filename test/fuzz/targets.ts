@@ -57,6 +57,7 @@ import { checkRowPacket, DUMP_SECTION_CORPUS, listDumpSections, ROW_PACKET_CORPU
 import * as samples from "./corpus";
 import { checkDifferentialStreams, generateDifferentialSeed } from "./differentials";
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
+import { checkTableName, TABLE_NAME_CORPUS } from "./tableNames";
 import { checkReplicatedStatement, REPLICATED_STATEMENT_CORPUS } from "./replicatedStatements";
 
 export interface FuzzTarget {
@@ -283,6 +284,7 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     generateInput: createByteMutator(samples.TIMESTAMP_CORPUS),
     read: asText(checkTimestamp),
   },
+  { name: "table-names", generateInput: createByteMutator(TABLE_NAME_CORPUS), read: asText(checkTableName) },
   { name: "binary-logs", generateInput: createByteMutator(samples.BINLOG_CORPUS), read: checkBinlogFile },
   {
     name: "archived-logs",

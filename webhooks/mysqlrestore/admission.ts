@@ -27,6 +27,7 @@ import {
   validateRecoveryTime,
   requireVolumesForFullRestore,
 } from "./rules";
+import { validateTableCopies, validateTableNames } from "./tables";
 
 function hasStarted({ status }: MySQLRestore): boolean {
   return status?.phase !== undefined && status.phase !== "Pending";
@@ -47,6 +48,8 @@ export const RESTORE_ADMISSION_RULES: readonly AdmissionRule<MySQLRestore, Resto
   warnMissingSource,
   warnBackupOfOtherCluster,
   rejectSystemDatabases,
+  validateTableNames,
+  validateTableCopies,
 ];
 
 /** Runs the rules, and adds the plan if there are no errors. */

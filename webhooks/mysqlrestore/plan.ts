@@ -3,6 +3,7 @@ import { describeRestoreSource } from "../../api/plan/bootstrapSource";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import { describeRestoredCopies, describeRestoreScope, listRestoredNames } from "../../api/plan/restoreScope";
 import type { AdmissionChange } from "../common/admission";
 import { formatClusterRef } from "../common/cluster";
 import type { RestoreAdmissionFacts } from "./facts";
@@ -13,13 +14,23 @@ export function describeInPlaceRestore({
   previous,
   facts,
 }: AdmissionChange<MySQLRestore, RestoreAdmissionFacts>): ValidationProblem[] {
-  const { databases } = next.spec;
+  const { databases, tables } = next.spec;
   if (previous !== undefined) return [];
+  if (tables !== undefined) return describeTableRestore(next);
   if (databases === undefined) return describeFullRestore(next, facts);
   if (databases.some(isReservedDatabase)) return [];
-  const restored = `${databases.length === 1 ? "database" : "databases"} ${databases.join(", ")}`;
-  const message = `restore: ${restored} in cluster ${formatClusterRef(next)}; the current data is set aside until you accept or revert; other databases are not affected`;
+  const message = `restore: ${describeRestoreScope(next.spec)} in cluster ${formatClusterRef(next)}; the current data is set aside until you accept or revert; other databases are not affected`;
   return [createPlanEntry(["spec", "databases"], message)];
+}
+
+function describeTableRestore(next: MySQLRestore): ValidationProblem[] {
+  const { into } = next.spec;
+  const effect =
+    into === undefined
+      ? "; the current rows are set aside until you accept or revert; other tables are not affected"
+      : `, into database ${into}; no live table changes; accounts with privileges on ${into} can read the restored rows`;
+  const message = `restore: ${describeRestoreScope(next.spec)} in cluster ${formatClusterRef(next)}${effect}`;
+  return [createPlanEntry(["spec", "tables"], message)];
 }
 
 function describeFullRestore(next: MySQLRestore, { backup }: RestoreAdmissionFacts): ValidationProblem[] {
@@ -60,10 +71,14 @@ export function describeRestoreConclusion({
   const { phase, instance = "" } = next.status ?? {};
   if (phase !== "AwaitingConclusion" || conclude === undefined) return [];
   if (conclude === previous?.spec.conclude) return [];
-  const { databases } = next.spec;
-  const target = databases === undefined ? formatClusterRef(next) : databases.join(", ");
+  if (next.spec.into !== undefined) {
+    const action = conclude === "accept" ? "keep" : "delete";
+    return [createPlanEntry(["spec", "conclude"], `${action}: ${describeRestoredCopies(next.spec)}`)];
+  }
+  const names = listRestoredNames(next.spec);
+  const target = names?.join(", ") ?? formatClusterRef(next);
   const since = `everything written to ${target} since the restore is lost`;
-  const where = databases === undefined ? `, on ${instance}` : ` of ${target}`;
+  const where = names === undefined ? `, on ${instance}` : ` of ${target}`;
   const what =
     conclude === "accept"
       ? `delete: the data from before the restore${where}`
@@ -75,7 +90,9 @@ export function describeRestoreConclusion({
 export function describeRestoreDeletion({ metadata, spec, status }: MySQLRestore): ValidationProblem[] {
   if (status?.phase !== "AwaitingConclusion") return [];
   const { instance = "" } = status;
-  const where = spec.databases === undefined ? `on ${instance}` : "in separate databases";
+  if (spec.into !== undefined)
+    return [createPlanEntry([], `delete: ${metadata.name}; Porpoise keeps ${describeRestoredCopies(spec)}`)];
+  const where = listRestoredNames(spec) === undefined ? `on ${instance}` : "in separate databases";
   return [
     createPlanEntry(
       [],

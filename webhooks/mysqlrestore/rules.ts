@@ -4,19 +4,19 @@ import { isExternalSourceName } from "../../api/kinds/externalSource";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import { listRestoredNames } from "../../api/plan/restoreScope";
 import type { AdmissionChange } from "../common/admission";
 import { suggestTimeAfterBackup, isValidTimestamp, omitZeroSeconds } from "../common/recoveryTime";
 import type { RestoreAdmissionFacts } from "./facts";
 
 type RestoreChange = AdmissionChange<MySQLRestore, RestoreAdmissionFacts>;
 
-/** Replacing the data of an existing cluster requires repeating its name. */
+/** Replacing the data of an existing cluster requires repeating its name. A copy replaces nothing. */
 export function requireRestoreConfirmation({ next, facts }: RestoreChange): ValidationProblem[] {
-  const { cluster, confirm = "" } = next.spec;
-  if (!facts.cluster || confirm === cluster) return [];
+  const { cluster, confirm = "", into } = next.spec;
+  if (!facts.cluster || confirm === cluster || into !== undefined) return [];
   const state = facts.cluster.spec?.stopped === true ? "stopped" : "running";
-  const { databases } = next.spec;
-  const data = databases === undefined ? "the data" : databases.join(", ");
+  const data = listRestoredNames(next.spec)?.join(", ") ?? "the data";
   const what = `confirmation is required to replace ${data} of ${state} cluster ${cluster}`;
   return [rejectField(["spec", "confirm"], what, { got: confirm, remedy: `Set confirm: ${cluster}.` })];
 }
@@ -78,8 +78,9 @@ export function validateRestoreConclusion({ next, previous }: RestoreChange): Va
  * A full restore swaps the data on a persistent volume, which keeps the previous data until the conclusion.
  */
 export function requireVolumesForFullRestore({ next, facts }: RestoreChange): ValidationProblem[] {
-  const { cluster, databases } = next.spec;
-  if (databases !== undefined || !usesEphemeralStorage(facts.cluster?.spec ?? {})) return [];
+  const { cluster } = next.spec;
+  if (listRestoredNames(next.spec) !== undefined || !usesEphemeralStorage(facts.cluster?.spec ?? {}))
+    return [];
   const what = `${cluster} uses storage.emptyDir, but a full restore requires persistent volumes`;
   return [rejectField(["spec", "databases"], what, { remedy: "List the databases to restore." })];
 }

@@ -1,10 +1,16 @@
 /**
- * Restores individual databases while the cluster keeps serving. A Job loads them alongside the current ones,
- * and the two sets are then swapped. The pre-restore databases remain until the restore is concluded. No
- * member swaps its data directory.
+ * Restores individual databases or tables while the cluster keeps serving. A Job loads them alongside the
+ * current ones, and the two sets are then swapped. The pre-restore data remains until the restore is concluded.
+ * No member swaps its data directory.
  */
 import type { DatabaseRestoreConfig } from "../../../api/wire/backups";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
+import {
+  describeRestoredCopies,
+  describeRestoreScope,
+  listRestoredNames,
+} from "../../../api/plan/restoreScope";
+import type { PartialRestoreConfig } from "../../../api/wire/restore";
 import { deriveRestoreId } from "../../../api/wire/stagingDatabases";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import {
@@ -53,11 +59,8 @@ interface RestoreContext {
   readonly store: RestoreRecordStore;
 }
 
-export const isDatabaseRestore = ({ spec }: MySQLRestore): boolean => spec.databases !== undefined;
-
-/** Returns "database shop" or "databases shop, orders". */
-const describeDatabases = ({ spec: { databases = [] } }: MySQLRestore): string =>
-  `${databases.length === 1 ? "database" : "databases"} ${databases.join(", ")}`;
+/** Returns true for a restore of individual databases or tables. */
+export const isDatabaseRestore = ({ spec }: MySQLRestore): boolean => listRestoredNames(spec) !== undefined;
 
 /** Call this once the restore is validated and its backup is found. */
 export async function startDatabaseRestore(
@@ -69,7 +72,7 @@ export async function startDatabaseRestore(
     restore,
     buildStartedDatabaseRestoreStatus(restore, context.now),
   );
-  const message = `Restoring ${describeDatabases(restore)}${await describeRestoreOrigin(context, restore)} alongside the current data. The cluster stays available.`;
+  const message = `Restoring ${describeRestoreScope(restore.spec)}${await describeRestoreOrigin(context, restore)} alongside the current data. The cluster stays available.`;
   await emitRecordEvent(store, written, "Started", message);
 }
 
@@ -106,12 +109,14 @@ async function createLoadJob(
   const { cluster, settings, kube, observed } = context;
   const { instances = [] } = observed;
   const room = findLeastFreeSpace(instances);
-  const config: DatabaseRestoreConfig = {
+  const { databases = [], tables, into } = restore.spec;
+  const config: PartialRestoreConfig = {
     ...buildRestoreJobConfig(context, restore, source),
     data: BACKUP_POD_PATHS.scratch,
     login: BACKUP_POD_PATHS.login,
     id: deriveRestoreId(restore.metadata.uid ?? ""),
-    databases: restore.spec.databases ?? [],
+    databases,
+    ...(tables && { selection: { tables, into } }),
     ...(room && { room }),
   };
   const input: BackupJobInput = {
@@ -173,7 +178,6 @@ async function recordSwap(
   const { restoredTo = "" } = restore.status ?? {};
   const origin = await describeRestoreOrigin(context, restore);
   const about = {
-    databases: describeDatabases(restore),
     former: listPreRestoreDatabases(restore).join(", "),
     refused,
     origin,
@@ -185,7 +189,12 @@ async function recordSwap(
     restore,
     buildSwappedDatabasesStatus(restore, about, context.now),
   );
-  const message = `Restored ${about.databases}${origin} as of ${restoredTo}. The pre-restore data is kept until spec.conclude is set.`;
+  const { into } = restore.spec;
+  const restored = `Restored ${describeRestoreScope(restore.spec)}${origin} as of ${restoredTo}`;
+  const message =
+    into === undefined
+      ? `${restored}. The pre-restore data is kept until spec.conclude is set.`
+      : `${restored} into database ${into}. The live data is unchanged.`;
   await emitRecordEvent(store, written, "Succeeded", message);
   await removeDatabaseSwapJob(context, restore, "take");
   return written;
@@ -205,12 +214,20 @@ async function concludeDatabases({ context, store }: RestoreContext, restore: My
   await deleteRestoreUser(context, restore);
   const refused =
     progress.refused.length === 0 ? "" : ` MySQL could not recreate: ${progress.refused.join("; ")}.`;
-  const message =
-    conclude === "accept"
-      ? `Accepted the restore of ${describeDatabases(restore)} and deleted the pre-restore data.`
-      : `Reverted ${describeDatabases(restore)} to the pre-restore data.${refused}`;
+  const message = `${describeConclusion(restore)}${refused}`;
   await finishRestore(store, restore, { phase: conclude === "accept" ? "Accepted" : "Reverted", message });
   await removeDatabaseSwapJob(context, restore, conclude);
+}
+
+function describeConclusion({ spec }: MySQLRestore): string {
+  const isAccepted = spec.conclude === "accept";
+  if (spec.into !== undefined)
+    return isAccepted
+      ? `Accepted the restore and kept ${describeRestoredCopies(spec)}.`
+      : `Reverted the restore and dropped ${describeRestoredCopies(spec)}.`;
+  return isAccepted
+    ? `Accepted the restore of ${describeRestoreScope(spec)} and deleted the pre-restore data.`
+    : `Reverted ${describeRestoreScope(spec)} to the pre-restore data.`;
 }
 
 /** Cleans up before failing, because a killed Job may have left partly loaded databases. */
@@ -228,7 +245,7 @@ async function cleanUpAndFail(
     );
   await deleteRestoreUser(context, restore);
   const left = progress.is === "done" ? "" : ` ${describeLeftovers(restore)}`;
-  const message = `Failed to restore ${describeDatabases(restore)}: ${ensureFullStop(failure)} The current data is unchanged.${left}`;
+  const message = `Failed to restore ${describeRestoreScope(restore.spec)}: ${ensureFullStop(failure)} The current data is unchanged.${left}`;
   await finishRestore(store, restore, { phase: "Failed", message });
   if (progress.is === "done") await removeDatabaseSwapJob(context, restore, "giveUp");
 }

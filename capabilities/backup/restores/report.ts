@@ -1,5 +1,6 @@
 /** Writes the status and events of an in-place restore. */
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
+import { describeRestoredCopies } from "../../../api/plan/restoreScope";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { buildStagingDatabaseName, deriveRestoreId } from "../../../api/wire/stagingDatabases";
 import { hasBlockerMessageChanged } from "../jobs/podBlockers";
@@ -71,14 +72,16 @@ export async function releaseDeletedRestore(store: RestoreRecordStore, restore: 
 function describeRetainedData(restore: MySQLRestore): string {
   const { instance = "" } = restore.status ?? {};
   const former = listPreRestoreDatabases(restore);
+  if (restore.spec.into !== undefined)
+    return `Porpoise has kept ${describeRestoredCopies(restore.spec)}. You can drop the empty databases whose names contain ${deriveRestoreId(restore.metadata.uid ?? "")}.`;
   if (former.length > 0)
     return `The pre-restore data remains in ${former.join(", ")}. When you no longer need it, remove it with DROP DATABASE.`;
   const remove = `kubectl exec ${instance}-0 -c mysql -- rm -r ${POD_PATHS.former}`;
   return `The pre-restore data remains on ${instance} in ${POD_PATHS.former}. When you no longer need it, run: ${remove}`;
 }
 
-/** Returns the databases that hold the pre-restore data after a restore of individual databases. */
+/** Returns the databases that hold the pre-restore data after a restore of individual databases or tables. */
 export const listPreRestoreDatabases = ({ metadata, spec }: MySQLRestore): readonly string[] =>
-  (spec.databases ?? []).map((name) =>
+  [...new Set(spec.databases ?? spec.tables?.map(({ database }) => database))].map((name) =>
     buildStagingDatabaseName(deriveRestoreId(metadata.uid ?? ""), "former", name),
   );

@@ -7,6 +7,7 @@ import {
   type ConditionReason,
 } from "../../../api/kinds/conditions";
 import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
+import { describeRestoredCopies, describeRestoreScope } from "../../../api/plan/restoreScope";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";
 import { ensureFullStop } from "../jobs/progress";
@@ -170,7 +171,10 @@ export function buildAwaitingConclusionStatus(
 export function buildStartedDatabaseRestoreStatus(restore: MySQLRestore, now: Date): MySQLRestoreStatus {
   const status = buildInProgressRestoreStatus(
     restore,
-    { reason: "Running", message: "Loading the restored databases alongside the current ones." },
+    {
+      reason: "Running",
+      message: `Loading the restored ${restore.spec.tables ? "tables" : "databases"} alongside the current ones.`,
+    },
     now,
   );
   return { ...status, phase: "Preparing", startTime: formatRfc3339(now) };
@@ -197,7 +201,6 @@ export function buildAbandonedDatabaseRestoreStatus(
 export interface DatabaseSwapSummary {
   /** The result of `describeRestoreOrigin`. */
   readonly origin: string;
-  readonly databases: string;
   readonly former: string;
   /** The objects that MySQL could not recreate. */
   readonly refused: readonly string[];
@@ -205,13 +208,19 @@ export interface DatabaseSwapSummary {
 
 export function buildSwappedDatabasesStatus(
   restore: MySQLRestore,
-  { databases, former, refused, origin }: DatabaseSwapSummary,
+  { former, refused, origin }: DatabaseSwapSummary,
   now: Date,
 ): MySQLRestoreStatus {
   const broken = refused.length === 0 ? "" : ` MySQL could not recreate: ${refused.join("; ")}.`;
+  const { spec } = restore;
+  const scope = describeRestoreScope(spec);
+  const restored = `Restored ${scope}${origin} as of ${restore.status?.restoredTo ?? ""}`;
   const message =
-    `Restored ${databases}${origin} as of ${restore.status?.restoredTo ?? ""}. Check the data, then set spec.conclude: "accept" deletes the ` +
-    `pre-restore data in ${former}; "revert" switches back to it and discards all writes to ${databases} since the restore.${broken}`;
+    spec.into === undefined
+      ? `${restored}. Check the data, then set spec.conclude: "accept" deletes the pre-restore data in ${former}; ` +
+        `"revert" switches back to it and discards all writes to ${scope} since the restore.${broken}`
+      : `${restored} into database ${spec.into}. Copy back the rows that you need, then set spec.conclude: ` +
+        `"revert" drops ${describeRestoredCopies(spec)}; "accept" drops nothing.`;
   const status = buildInProgressRestoreStatus(restore, { reason: "AwaitingConclusion", message }, now);
   return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
 }

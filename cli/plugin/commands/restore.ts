@@ -2,14 +2,16 @@ import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlback
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
+import { describeRestoredCopies, listRestoredNames } from "../../../api/plan/restoreScope";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
 import { getClusterCreationProgress } from "../actions/clusters";
 import { confirmByTypingName, YES_FLAG } from "../actions/confirm";
 import { waitForCompletion } from "../actions/waitForCompletion";
 import { formatKubectlDelete } from "../actions/names";
+import { getConditionMessage } from "../actions/progress";
 import { resolveClusterArgument } from "../framework/clusters";
-import { CLI_EXIT_CODES, CliError, createUsageError } from "../framework/errors";
+import { CLI_EXIT_CODES, CliError } from "../framework/errors";
 import { defineCommand, type CommandInvocation } from "../framework/command";
 import { selectBaseBackup, type PointInTimeTarget } from "../restore/backups";
 import {
@@ -18,6 +20,7 @@ import {
   buildInPlaceRestore,
   getRestoreProgress,
 } from "../restore/objects";
+import { parseRestoreSelection, parseSkippedGtids } from "../restore/selection";
 import { parseRecoveryTarget, getLocalTimeZone } from "../restore/target";
 
 const FLAGS = {
@@ -25,6 +28,12 @@ const FLAGS = {
     type: "string",
     value: "TARGET",
     help: "Point in time to restore to. By default only the backup is restored, without replaying binary logs.",
+  },
+  skip: {
+    type: "string",
+    value: "GTID",
+    multiple: true,
+    help: "Do not replay this transaction or GTID set. Requires --to.",
   },
   backup: {
     type: "string",
@@ -34,13 +43,19 @@ const FLAGS = {
   into: {
     type: "string",
     value: "NAME",
-    help: "Restore into a new cluster with this name, leaving the original unchanged.",
+    help: "Restore into a new cluster with this name or, with --table, into this database. The current data stays unchanged.",
   },
   database: {
     type: "string",
     value: "NAME",
     multiple: true,
     help: "Restore only this database, while the others stay available.",
+  },
+  table: {
+    type: "string",
+    value: "DATABASE.TABLE",
+    multiple: true,
+    help: "Restore only this table, while the others stay available.",
   },
   conclude: {
     type: "string",
@@ -70,12 +85,14 @@ kubectl porpoise restore shop --to="yesterday 23:10" --into=shop-restored
 kubectl porpoise restore shop --to=14:05
 # Restore one database in place
 kubectl porpoise restore shop --to="10 min ago" --database=orders
+# Put a copy of a table beside the live one, to copy rows back
+kubectl porpoise restore shop --to=14:05 --table=app.orders --into=app_recovered
 # Accept an in-place restore after checking the data
 kubectl porpoise restore shop --conclude=accept`,
   async run(call) {
-    const { conclude: how, into, to, database: databases } = call.switches;
-    if (into !== undefined && databases.length > 0)
-      throw createUsageError("--into restores all databases; omit --database");
+    const { conclude: how, into, to, skip } = call.switches;
+    const selection = parseRestoreSelection(call.switches);
+    const skipGtids = parseSkippedGtids(skip, to);
     const nowMs = call.world.nowMs();
     const target = parseRecoveryTarget(to, { nowMs, zone: getLocalTimeZone(call.world.environment) });
     const cluster = await resolveClusterArgument(call, call.words[0]);
@@ -85,9 +102,10 @@ kubectl porpoise restore shop --conclude=accept`,
     call.output.printNotice(
       `Base backup: ${backup.metadata.name}, completed at ${backup.status?.endTime ?? "an unknown time"}`,
     );
-    const origin = { backup: backup.metadata.name, to: target.to };
-    return into === undefined
-      ? restoreInPlace(call, cluster, buildInPlaceRestore(cluster, { ...origin, databases }, nowMs))
+    if (skipGtids !== undefined) call.output.printNotice(`Skipped transactions: ${skipGtids}`);
+    const origin = { backup: backup.metadata.name, to: target.to, skipGtids };
+    return into === undefined || selection.tables
+      ? restoreInPlace(call, cluster, buildInPlaceRestore(cluster, { ...origin, ...selection }, nowMs))
       : restoreIntoNewCluster(call, buildRestoredCluster(cluster, into, origin));
   },
 });
@@ -122,8 +140,9 @@ async function restoreInPlace(
   object: MySQLRestore,
 ): Promise<number> {
   const { name, namespace } = cluster.metadata;
-  if (!call.switches["dry-run"]) {
-    const what = object.spec.databases?.join(", ") ?? "all data";
+  const { into } = object.spec;
+  if (!call.switches["dry-run"] && into === undefined) {
+    const what = listRestoredNames(object.spec)?.join(", ") ?? "all data";
     call.output.printNotice(
       `This replaces ${what} of cluster ${name} in namespace ${namespace}. You can revert the restore until you accept it.`,
     );
@@ -134,15 +153,35 @@ async function restoreInPlace(
     object,
     getProgress: getRestoreProgress,
     cancel: formatKubectlDelete(object.kind, object.metadata),
-    next: () => [
-      "Check the restored data, then run one of:",
-      `  ${conclusion}accept`,
-      `  ${conclusion}revert`,
-    ],
+    next: ({ spec, status = {} }) =>
+      into === undefined
+        ? [
+            // The message lists any triggers and foreign keys that MySQL could not recreate.
+            ...(spec.tables ? [getConditionMessage(status, "Complete") ?? ""] : []),
+            "Check the restored data, then run one of:",
+            `  ${conclusion}accept`,
+            `  ${conclusion}revert`,
+          ]
+        : [
+            `To compare the data, run: kubectl porpoise sql ${name} -n ${namespace} --as root`,
+            "Later restores wait until you run one of:",
+            `  ${conclusion}revert   # drops the restored tables`,
+            `  ${conclusion}accept   # keeps them`,
+          ],
   });
 }
 
 type Conclusion = NonNullable<MySQLRestore["spec"]["conclude"]>;
+
+function describeConclusion({ spec }: MySQLRestore, how: Conclusion): string {
+  if (spec.into !== undefined)
+    return `This ${how === "accept" ? "keeps" : "drops"} ${describeRestoredCopies(spec)}. Rows that you copied back are not affected.`;
+  const names = listRestoredNames(spec)?.join(", ");
+  const subject = `${names === undefined ? "" : `${names} of `}cluster ${spec.cluster}`;
+  return how === "accept"
+    ? `This permanently deletes the data that ${subject} had before the restore.`
+    : `This returns ${subject} to the data from before the restore. Everything written ${names === undefined ? "" : "there "}since the restore is lost.`;
+}
 
 async function concludeRestore(call: RestoreCall, cluster: MySQLCluster, how: Conclusion): Promise<number> {
   const { api } = await call.connect();
@@ -164,11 +203,7 @@ async function concludeRestore(call: RestoreCall, cluster: MySQLCluster, how: Co
     ]);
     return CLI_EXIT_CODES.done;
   }
-  call.output.printNotice(
-    how === "accept"
-      ? `This permanently deletes the data that cluster ${name} had before the restore.`
-      : `This returns cluster ${name} to its data from before the restore. Everything written since the restore is lost.`,
-  );
+  call.output.printNotice(describeConclusion(waiting, how));
   await confirmByTypingName(call, name);
   const patched = await api.patch<MySQLRestore>(toObjectRef(waiting), change);
   if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;

@@ -4,6 +4,8 @@ import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { MYSQLCLUSTER_KIND, type MySQLCluster, type MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
+import type { TableName } from "../../../api/mysql/tableName";
+import { describeRestoredCopies, listRestoredNames } from "../../../api/plan/restoreScope";
 import { formatNameTimestamp } from "../actions/names";
 import {
   buildFailedProgress,
@@ -17,14 +19,27 @@ import type { PointInTimeTarget } from "./backups";
 export interface BackupAndRecoveryTarget {
   readonly backup: string;
   readonly to: PointInTimeTarget;
+  readonly skipGtids?: string;
 }
 
-const buildSourceFields = ({ backup, to }: BackupAndRecoveryTarget) => ({ backup, ...(to && { to }) });
+/** The part of the data to restore. If both lists are empty, everything is restored. */
+export interface RestoreSelection {
+  readonly databases: readonly string[];
+  readonly tables?: readonly TableName[];
+  /** The database that receives copies of the tables. */
+  readonly into?: string;
+}
 
-/** Restores into the existing cluster. An empty `databases` list restores all databases. */
+const buildSourceFields = ({ backup, to, skipGtids }: BackupAndRecoveryTarget) => ({
+  backup,
+  ...(to && { to }),
+  ...(skipGtids !== undefined && { skipGtids }),
+});
+
+/** Restores into the existing cluster. */
 export function buildInPlaceRestore(
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
-  { databases, ...origin }: BackupAndRecoveryTarget & { readonly databases: readonly string[] },
+  { databases, tables = [], into, ...origin }: BackupAndRecoveryTarget & RestoreSelection,
   nowMs: number,
 ): MySQLRestore {
   return {
@@ -33,9 +48,11 @@ export function buildInPlaceRestore(
     metadata: { name: `${name}-${formatNameTimestamp(nowMs)}`, namespace },
     spec: {
       cluster: name,
-      confirm: name,
+      ...(into === undefined && { confirm: name }),
       ...buildSourceFields(origin),
       ...(databases.length > 0 && { databases }),
+      ...(tables.length > 0 && { tables }),
+      ...(into !== undefined && { into }),
     },
   };
 }
@@ -89,17 +106,24 @@ export function getRestoreProgress({ spec, status = {} }: MySQLRestore): ActionP
     return buildFailedProgress(getConditionMessage(status, "Failed") ?? "the restore failed");
   if (phase !== "AwaitingConclusion")
     return buildRunningProgress(phase, getConditionMessage(status, "Complete"));
+  const restored = `Restored ${listRestoredNames(spec)?.join(", ") ?? "all databases"} of cluster ${spec.cluster}`;
   return buildSucceededProgress(
-    `Restored ${spec.databases?.join(", ") ?? "all databases"} of cluster ${spec.cluster} to ${restoredTo}`,
+    spec.into === undefined
+      ? `${restored} to ${restoredTo}`
+      : `${restored} as of ${restoredTo} into database ${spec.into}`,
   );
 }
 
 /** Reports the progress of accepting or reverting a restore. */
-export function getRestoreConclusionProgress({ status = {} }: MySQLRestore): ActionProgress {
+export function getRestoreConclusionProgress({ spec, status = {} }: MySQLRestore): ActionProgress {
   const { phase = "" } = status;
   if (phase === "Failed")
     return buildFailedProgress(
       getConditionMessage(status, "Failed") ?? "the restore could not be accepted or reverted",
+    );
+  if (spec.into !== undefined && (phase === "Accepted" || phase === "Reverted"))
+    return buildSucceededProgress(
+      `${phase === "Accepted" ? "Restore accepted: kept" : "Restore reverted: dropped"} ${describeRestoredCopies(spec)}`,
     );
   if (phase === "Accepted") return buildSucceededProgress("Restore accepted: the previous data was deleted");
   if (phase === "Reverted")

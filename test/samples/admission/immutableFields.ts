@@ -4,6 +4,7 @@ import { clusterFixture, resourceFixture, type AdmissionCase } from "./fixtures"
 type Fields = Readonly<Record<string, readonly [before: unknown, after: unknown]>>;
 
 /** The cluster that a resource refers to cannot be changed. */
+const ORDERS = { database: "shop", name: "orders" };
 const CLUSTER_REFERENCE: Fields = { cluster: ["shop", "other"], clusterNamespace: ["retail", "platform"] };
 
 const MONDAY = { time: "2026-11-09T02:30Z" };
@@ -24,6 +25,8 @@ const FIELDS: readonly (readonly [kind: string, rest: object, fields: Fields])[]
     { backup: "nightly" },
     { ...CLUSTER_REFERENCE, to: [MONDAY, TUESDAY], databases: [["shop"], ["web"]] },
   ],
+  ["MySQLRestore", { backup: "nightly" }, { tables: [[ORDERS], [{ ...ORDERS, name: "items" }]] }],
+  ["MySQLRestore", { backup: "nightly", tables: [ORDERS] }, { into: ["first", "second"] }],
   ["MySQLRestore", { backup: "nightly" }, { skipGtids: [FIRST, SECOND], confirm: ["shop", "other"] }],
   [
     "MySQLRestore",

@@ -356,6 +356,18 @@ export const SCHEMA_REJECTION_CASES: readonly AdmissionCase[] = [
     says: "spec.backup: requires either backup, or store and path; got both. Set only one source.",
   },
   {
+    create: resourceFixture("MySQLRestore", {
+      backup: "nightly",
+      databases: ["app"],
+      tables: [{ database: "app", name: "orders" }],
+    }),
+    says: "spec.tables: cannot be combined with databases or followed; got databases. Remove one of the fields.",
+  },
+  {
+    create: resourceFixture("MySQLRestore", { backup: "nightly", into: "app_recovered" }),
+    says: "spec.into: requires tables; got app_recovered. List the tables to copy, or remove into.",
+  },
+  {
     create: resourceFixture("MySQLRestore", { store: "main" }),
     says: "spec.path: store and path must be set together; got only store. Set both, or set backup.",
   },

@@ -1,8 +1,21 @@
-/** Checks that the databases can be swapped on their own, before anything is changed. */
+/** Checks that the databases or tables can be swapped on their own, before anything is changed. */
 import type { DatabaseRestoreConfig } from "../../../api/wire/backups";
 import { formatQuantity } from "../../../api/kinds/quantity";
 import type { SqlQueryFunction } from "./primary";
+import { buildTableCondition } from "./foreignKeys";
+import type { RestoreScope } from "./record";
 import { formatSqlStringList } from "./storedObjects";
+import { assertNamesUnused, assertTablesReplaceable } from "./tableChecks";
+
+/** @throws Error if the live data cannot make way for the restored data */
+export async function assertRestorable(query: SqlQueryFunction, scope: RestoreScope): Promise<void> {
+  const { names, tables, isCopy } = scope;
+  await assertDatabasesWritable(query, names);
+  if (!tables) await assertNoExternalForeignKeys(query, names);
+  else if (isCopy) await assertNamesUnused(query, tables);
+  else await assertTablesReplaceable(query, tables, tables);
+  await assertNoSystemUserDefiners(query, scope);
+}
 
 /** @throws Error listing the foreign keys between these databases and others, in either direction */
 export async function assertNoExternalForeignKeys(
@@ -27,10 +40,7 @@ export async function assertNoExternalForeignKeys(
 }
 
 /** @throws Error listing the read-only databases */
-export async function assertDatabasesWritable(
-  query: SqlQueryFunction,
-  databases: readonly string[],
-): Promise<void> {
+async function assertDatabasesWritable(query: SqlQueryFunction, databases: readonly string[]): Promise<void> {
   const rows = await query(
     `SELECT schema_name name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%' AND schema_name IN (${formatSqlStringList(databases)})`,
   );
@@ -54,13 +64,17 @@ const DEFINED_OBJECTS_QUERY = ["views:table", "routines:routine", "triggers:trig
   .join(" UNION ALL ");
 
 /** @throws Error naming a view or stored program whose definer has SYSTEM_USER */
-export async function assertNoSystemUserDefiners(
+async function assertNoSystemUserDefiners(
   query: SqlQueryFunction,
-  databases: readonly string[],
+  { names, tables }: RestoreScope,
 ): Promise<void> {
+  const objects = tables
+    ? `SELECT trigger_schema db, trigger_name name, definer definer FROM information_schema.triggers
+       WHERE ${buildTableCondition("event_object_schema, event_object_table", tables)}`
+    : DEFINED_OBJECTS_QUERY;
   const [found] = await query(
-    `SELECT p.db db, p.name name, p.definer definer FROM (${DEFINED_OBJECTS_QUERY}) p JOIN mysql.global_grants g
-     ON g.priv = 'SYSTEM_USER' AND p.definer = CONCAT(g.user, '@', g.host) WHERE p.db IN (${formatSqlStringList(databases)}) LIMIT 1`,
+    `SELECT p.db db, p.name name, p.definer definer FROM (${objects}) p JOIN mysql.global_grants g
+     ON g.priv = 'SYSTEM_USER' AND p.definer = CONCAT(g.user, '@', g.host) WHERE p.db IN (${formatSqlStringList(names)}) LIMIT 1`,
   );
   if (found)
     throw new Error(
@@ -76,6 +90,6 @@ export function assertSpaceForDatabases(bytes: number, room: DatabaseRestoreConf
   const needed = COPIES * bytes;
   if (room === undefined || room.freeBytes > needed) return;
   throw new Error(
-    `the databases need ${formatQuantity(needed)} on every member, including binary logs, but ${room.instance} has only ${formatQuantity(room.freeBytes)} free. Free up space, or restore into a new cluster`,
+    `the restored data needs ${formatQuantity(needed)} on every member, including binary logs, but ${room.instance} has only ${formatQuantity(room.freeBytes)} free. Free up space, or restore into a new cluster`,
   );
 }

@@ -1,6 +1,8 @@
 /** Pure functions that plan the table renames of a database swap. */
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../../api/wire/stagingDatabases";
 import type { SqlResultRow } from "../physical/mysqld";
+import { buildTableCondition } from "./foreignKeys";
+import type { RestoreScope } from "./record";
 import { formatSqlStringList, quoteSqlIdentifier } from "./storedObjects";
 
 export interface DatabaseSwapRequest {
@@ -12,13 +14,18 @@ export interface DatabaseSwapRequest {
 export const getOppositeDatabaseSet = (aside: StagingDatabaseRole): StagingDatabaseRole =>
   aside === "restored" ? "former" : "restored";
 
-/** Builds a query for the tables of the live databases and of their replacements. */
-export const buildSwapTablesQuery = (
+/** Builds a query for the live tables that the restore covers, and for their replacements. */
+export function buildSwapTablesQuery(
   { id, take }: DatabaseSwapRequest,
-  databases: readonly string[],
-): string =>
-  `SELECT table_schema db, table_name name, table_type type FROM information_schema.tables
-   WHERE table_schema IN (${formatSqlStringList([...databases, ...databases.map((name) => buildStagingDatabaseName(id, take, name))])}) ORDER BY 1, 2`;
+  { names, tables }: RestoreScope,
+): string {
+  const staged = names.map((name) => buildStagingDatabaseName(id, take, name));
+  const live = tables
+    ? buildTableCondition("table_schema, table_name", tables)
+    : `table_schema IN (${formatSqlStringList(names)})`;
+  return `SELECT table_schema db, table_name name, table_type type FROM information_schema.tables
+   WHERE ${live} OR table_schema IN (${formatSqlStringList(staged)}) ORDER BY 1, 2`;
+}
 
 export interface TableRenamePlan {
   readonly locks: readonly string[];

@@ -4,6 +4,7 @@
  * (swap.ts).
  */
 import { escape, escapeId } from "mysql2";
+import type { TableName } from "../../../api/mysql/tableName";
 import type { RestoredDataMarker } from "../../../api/wire/backups";
 import type { StoredObjectDefinition } from "./storedObjects";
 import type { SqlQueryFunction } from "./primary";
@@ -11,13 +12,15 @@ import type { SqlQueryFunction } from "./primary";
 /** The restored databases are either staged ("ready") or live ("served"). */
 export type DatabaseSwapState = "ready" | "served";
 
-/** Everything in the databases other than their tables. */
+/** Everything in the databases that does not move with their tables. */
 export interface SchemaObjects {
   readonly programs: readonly StoredObjectDefinition[];
   /** The GRANT statements for routines. */
   readonly grants: readonly string[];
   /** The databases that exist. */
   readonly databases: readonly DatabaseCharsetOptions[];
+  /** In a restore of tables, those of them that existed when this set was last in use. */
+  readonly tables?: readonly TableName[];
 }
 
 export interface DatabaseCharsetOptions {
@@ -26,9 +29,17 @@ export interface DatabaseCharsetOptions {
   readonly collation: string;
 }
 
-export interface DatabaseRestoreRecord {
-  /** The database names as the server spells them. */
+/** What a restore replaces or adds in the cluster. Names are spelt as the server spells them. */
+export interface RestoreScope {
+  /** The names of the databases. */
   readonly names: readonly string[];
+  /** If set, the restore covers only these tables of the databases, with their triggers and foreign keys. */
+  readonly tables?: readonly TableName[];
+  /** The tables are copies, which must not replace anything. */
+  readonly isCopy?: true;
+}
+
+export interface DatabaseRestoreRecord extends RestoreScope {
   readonly restored: SchemaObjects;
   /** The backup and position that were loaded. Absent in records of releases before 0.4.0. */
   readonly origin?: Pick<RestoredDataMarker, "path" | "gtids" | "restoredTo">;

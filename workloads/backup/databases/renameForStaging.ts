@@ -4,14 +4,9 @@ import { restoreEventStatuses } from "../dump/events";
 import { assertNoExternalForeignKeys } from "./checks";
 import { planTableRenames, buildSwapTablesQuery } from "./moves";
 import type { SqlQueryFunction } from "./primary";
-import {
-  quoteSqlIdentifier,
-  buildStoredObjectsQuery,
-  buildDropObjectStatement,
-  SWAP_SESSION_SETUP_SQL,
-} from "./storedObjects";
+import { quoteSqlIdentifier, SWAP_SESSION_SETUP_SQL } from "./storedObjects";
 import type { DatabaseRestoreRecord } from "./record";
-import { readSchemaObjects } from "./schemaObjects";
+import { dropAttachedObjects, listStoredObjects, readSchemaObjects } from "./schemaObjects";
 
 /**
  * Renaming on a server also updates the foreign keys between the databases, which editing a dump could not do
@@ -26,17 +21,16 @@ export async function renameDatabasesForStaging(
   await query(SWAP_SESSION_SETUP_SQL);
   await assertNoExternalForeignKeys(query, names);
   await restoreEventStatuses(query);
-  const rows = await query(buildStoredObjectsQuery(names));
-  const restored = { ...(await readSchemaObjects(query, names, rows)), grants: [] };
-  for (const program of restored.programs)
-    if (program.kind === "TRIGGER") await query(buildDropObjectStatement(program));
+  const list = await listStoredObjects(query, { names });
+  const restored = { ...(await readSchemaObjects(query, { names }, list)), grants: [] };
+  await dropAttachedObjects(query, restored.programs);
   for (const { name, charset, collation } of restored.databases)
     await query(
       `CREATE DATABASE ${quoteSqlIdentifier(buildStagingDatabaseName(id, "restored", name))} CHARACTER SET ${charset} COLLATE ${collation}`,
     );
   // The renames are those of a revert, which moves the live tables to the "restored" names.
   const leaving = { id, take: "former" } as const;
-  const { renames } = planTableRenames(await query(buildSwapTablesQuery(leaving, names)), leaving, names);
+  const { renames } = planTableRenames(await query(buildSwapTablesQuery(leaving, { names })), leaving, names);
   if (renames.length > 0) await query(`RENAME TABLE ${renames.join(", ")}`);
   return { names, restored };
 }

@@ -3,11 +3,12 @@
  * table with triggers, to another database, so they are saved as statements and recreated after the move.
  */
 import { escape, escapeId } from "mysql2";
+import type { TableName } from "../../../api/mysql/tableName";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import type { SqlResultRow } from "../physical/mysqld";
 import type { SqlQueryFunction } from "./primary";
 
-const KINDS = ["TRIGGER", "FUNCTION", "PROCEDURE", "VIEW", "EVENT"] as const;
+const KINDS = ["FOREIGN KEY", "TRIGGER", "FUNCTION", "PROCEDURE", "VIEW", "EVENT"] as const;
 
 export interface StoredObjectDefinition {
   readonly kind: (typeof KINDS)[number];
@@ -19,6 +20,8 @@ export interface StoredObjectDefinition {
 }
 
 export const quoteSqlIdentifier = (name: string): string => escapeId(name, true);
+export const quoteTableName = ({ database, name }: TableName): string =>
+  `${quoteSqlIdentifier(database)}.${quoteSqlIdentifier(name)}`;
 export const formatSqlStringList = (names: readonly string[]): string =>
   names.map((name) => escape(name)).join(", ");
 
@@ -33,7 +36,7 @@ export const buildStoredObjectsQuery = (databases: readonly string[]): string =>
 
 /** Prepares a session for a swap. These settings also determine how view definitions are printed. */
 export const SWAP_SESSION_SETUP_SQL =
-  "SET SESSION sql_mode='', foreign_key_checks=0, character_set_results=utf8mb4";
+  "SET SESSION sql_mode='', foreign_key_checks=0, character_set_results=utf8mb4, character_set_connection=utf8mb4";
 
 /** @param rows the result of `buildStoredObjectsQuery` */
 export async function readStoredObjectDefinitions(
@@ -115,7 +118,11 @@ export async function createStoredObjects(
       const why = await tryCreate(query, program);
       if (why !== undefined) refused.push([program, why]);
     }
-    if (refused.length === 0 || refused.length === remaining.length) return refused.map(([, why]) => why);
+    if (refused.length === 0 || refused.length === remaining.length) {
+      // The last object's settings, such as NO_BACKSLASH_ESCAPES, would change the meaning of later literals.
+      await query(SWAP_SESSION_SETUP_SQL);
+      return refused.map(([, why]) => why);
+    }
     remaining = refused.map(([program]) => program);
   }
 }

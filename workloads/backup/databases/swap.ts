@@ -1,17 +1,14 @@
 /**
- * Swaps live databases with staged ones by renaming all tables in one statement under a write lock. Clients
- * wait briefly and see either all the old tables or all the new ones. If a Job is killed, the next Job
+ * Swaps live databases or tables with staged ones by renaming all tables in one statement under a write lock.
+ * Clients wait briefly and see either all the old tables or all the new ones. If a Job is killed, the next Job
  * finishes its work.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../../api/wire/stagingDatabases";
-import { assertNoExternalForeignKeys } from "./checks";
-import {
-  planTableRenames,
-  getOppositeDatabaseSet,
-  buildSwapTablesQuery,
-  type DatabaseSwapRequest,
-} from "./moves";
+import type { SqlResultRow } from "../physical/mysqld";
+import { buildTableCondition } from "./foreignKeys";
+import { planTableRenames, getOppositeDatabaseSet, type DatabaseSwapRequest } from "./moves";
+import { observeSwap } from "./observeSwap";
 import type { SqlQueryFunction } from "./primary";
 import {
   isPermanentStatementError,
@@ -19,6 +16,7 @@ import {
   formatSqlStringList,
   createStoredObjects,
   quoteSqlIdentifier,
+  quoteTableName,
   buildStoredObjectsQuery,
   buildDropObjectStatement,
   SWAP_SESSION_SETUP_SQL,
@@ -29,10 +27,18 @@ import {
   getRestoreRecordTable,
   writeDatabaseRestoreRecord,
   type DatabaseRestoreState,
+  type RestoreScope,
   type SchemaObjects,
   type DatabaseSwapState,
 } from "./record";
-import { formatCharsetClause, readSchemaObjects } from "./schemaObjects";
+import {
+  dropAttachedObjects,
+  formatCharsetClause,
+  isAttachedToTable,
+  listStoredObjects,
+  readSchemaObjects,
+} from "./schemaObjects";
+import { findLinkedTables } from "./tableChecks";
 
 /** Kept short because client statements queue behind a waiting lock. */
 const LOCK_TIMEOUT_SECONDS = 3;
@@ -52,7 +58,7 @@ export async function swapDatabases(
   await query(SWAP_SESSION_SETUP_SQL);
   const to: DatabaseSwapState = take === "restored" ? "served" : "ready";
   const found = await requireRecord(query, id);
-  if (found.standing !== to) await moveTablesWithRetries(query, wanted, found.record.names);
+  if (found.standing !== to) await moveTablesWithRetries(query, wanted, found.record);
   const now = await requireRecord(query, id);
   return now.record.unsettled
     ? recreateSchemaObjects(query, wanted, now, getOppositeDatabaseSet(take))
@@ -79,7 +85,7 @@ async function requireRecord(query: SqlQueryFunction, id: string): Promise<Datab
 async function moveTablesWithRetries(
   query: SqlQueryFunction,
   wanted: DatabaseSwapRequest,
-  names: readonly string[],
+  scope: RestoreScope,
 ): Promise<void> {
   // The record is read for each attempt, because an interrupted attempt saves the original schema objects in
   // it.
@@ -90,22 +96,33 @@ async function moveTablesWithRetries(
   ) {
     if (tries === MAX_ATTEMPTS)
       throw new Error(
-        `cannot swap the tables of ${names.join(", ")}: ${await describeLockHolders(query, names)}`,
+        `cannot swap the tables of ${scope.names.join(", ")}: ${await describeLockHolders(query, wanted, scope)}`,
       );
     await sleep(RETRY_DELAY_MS);
   }
 }
 
-const buildLockHoldersQuery = (databases: readonly string[]): string =>
+const buildLockHoldersQuery = (condition: string): string =>
   `SELECT t.processlist_id id, t.processlist_user user, t.processlist_host host, MIN(CONCAT(m.object_schema, '.', m.object_name)) what
    FROM performance_schema.metadata_locks m JOIN performance_schema.threads t ON t.thread_id = m.owner_thread_id
    WHERE m.object_type = 'TABLE' AND m.lock_status = 'GRANTED' AND t.processlist_id <> CONNECTION_ID()
-     AND m.object_schema IN (${formatSqlStringList(databases)})
+     AND ${condition}
    GROUP BY 1, 2, 3 ORDER BY 1 LIMIT 3`;
 
 /** Returns a clause that explains why the tables could not be locked. */
-async function describeLockHolders(query: SqlQueryFunction, databases: readonly string[]): Promise<string> {
-  const found = await query(buildLockHoldersQuery(databases));
+async function describeLockHolders(
+  query: SqlQueryFunction,
+  { id: restoreId, take }: DatabaseSwapRequest,
+  { names, tables }: RestoreScope,
+): Promise<string> {
+  const incoming = (await requireRecord(query, restoreId)).record[take]?.programs ?? [];
+  const condition = tables
+    ? buildTableCondition("m.object_schema, m.object_name", [
+        ...tables,
+        ...(await findLinkedTables(query, tables, incoming)),
+      ])
+    : `m.object_schema IN (${formatSqlStringList(names)})`;
+  const found = await query(buildLockHoldersQuery(condition));
   if (found.length === 0) return "another session keeps changing the tables, views or stored programs";
   const all = found.map(
     ({ id, user, host, what }) => `connection ${id} (${user}@${host}) has an open transaction on ${what}`,
@@ -120,52 +137,44 @@ async function tryMoveTables(
   { standing, record }: DatabaseRestoreState,
 ): Promise<boolean> {
   const { id, take } = wanted;
-  const { names } = record;
-  // A foreign key added since the last check would follow its table and break when that table is dropped.
-  await assertNoExternalForeignKeys(query, names);
-  const rows = await query(buildStoredObjectsQuery(names));
-  const current = await readSchemaObjects(query, names, rows);
-  await createDatabases(query, wanted, { names, taken: record[take] });
-  const tables = await query(buildSwapTablesQuery(wanted, names));
-  const { locks, renames } = planTableRenames(tables, wanted, names);
+  const observed = await observeSwap(query, wanted, record);
+  const current = { ...(await readSchemaObjects(query, record, observed.objects)), tables: observed.live };
+  await createDatabases(query, wanted, { names: record.names, taken: record[take] });
+  const { locks, renames } = planTableRenames(observed.moved, wanted, record.names);
+  const dropped = observed.dropped.map(quoteTableName);
   const [own, other] = [
     getRestoreRecordTable(id, standing),
     getRestoreRecordTable(id, standing === "ready" ? "served" : "ready"),
   ];
-  const triggers = current.programs.filter(isTrigger);
+  const allLocks = [...locks, ...dropped, ...observed.linked.map(quoteTableName), own];
   let areDropped = false;
   let areMoved = false;
   try {
     await query(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
-    await query(`LOCK TABLES ${[...locks, own].map((at) => `${at} WRITE`).join(", ")}`);
-    const now = [
-      await query(buildSwapTablesQuery(wanted, names)),
-      await query(buildStoredObjectsQuery(names)),
-    ];
-    if (JSON.stringify(now) !== JSON.stringify([tables, rows])) return false;
+    await query(`LOCK TABLES ${allLocks.map((at) => `${at} WRITE`).join(", ")}`);
+    if (JSON.stringify(await observeSwap(query, wanted, record)) !== JSON.stringify(observed)) return false;
     // An interrupted attempt has already saved the schema objects, from when they were still complete.
     const updated = record.unsettled
       ? record
       : { ...record, [getOppositeDatabaseSet(take)]: current, unsettled: true as const };
     await writeDatabaseRestoreRecord(query, id, { standing, record: updated });
     areDropped = true;
-    for (const program of triggers) await query(buildDropObjectStatement(program));
+    await dropAttachedObjects(query, current.programs);
+    if (dropped.length > 0) await query(`DROP TABLE ${dropped.join(", ")}`);
     await query(`RENAME TABLE ${[...renames, `${own} TO ${other}`].join(", ")}`);
     areMoved = true;
-    await createStoredObjects(query, record[take]?.programs.filter(isTrigger) ?? []);
+    await createStoredObjects(query, record[take]?.programs.filter(isAttachedToTable) ?? []);
     return true;
   } catch (error) {
     if (areMoved || !isMysqlServerError(error)) throw error;
-    // Clients continue to use the current tables, which need their triggers back.
-    if (areDropped) await createStoredObjects(query, triggers);
+    // Clients continue to use the current tables, which need their triggers and foreign keys back.
+    if (areDropped) await createStoredObjects(query, current.programs.filter(isAttachedToTable));
     if (error.errno === LOCK_WAIT_TIMEOUT) return false;
     throw error;
   } finally {
     await query("UNLOCK TABLES").catch(() => undefined);
   }
 }
-
-const isTrigger = ({ kind }: StoredObjectDefinition): boolean => kind === "TRIGGER";
 
 interface SwapScope {
   readonly names: readonly string[];
@@ -197,8 +206,10 @@ async function recreateSchemaObjects(
 ): Promise<string[]> {
   const { names } = record;
   const wanted = record[take] ?? { programs: [], grants: [], databases: [] };
-  const existing = await query(buildStoredObjectsQuery(names));
-  const triggers = existing.filter(({ kind }) => kind === "TRIGGER").map(({ db, name }) => `${db}.${name}`);
+  const { rows: existing, foreignKeys } = await listStoredObjects(query, record);
+  const getKey = ({ kind, db, name }: SqlResultRow | StoredObjectDefinition): string =>
+    JSON.stringify([kind, db, name]);
+  const present = new Set([...existing, ...foreignKeys].map(getKey));
   for (const { kind, db, name } of existing)
     if (kind !== "TRIGGER")
       // An object that cannot be dropped blocks its replacement, and that failure is reported below.
@@ -211,11 +222,9 @@ async function recreateSchemaObjects(
           }),
         ),
       );
-  for (const options of wanted.databases)
+  for (const options of record.tables ? [] : wanted.databases)
     await query(`ALTER DATABASE ${quoteSqlIdentifier(options.name)}${formatCharsetClause(options)}`);
-  const missing = wanted.programs.filter(
-    (one) => !isTrigger(one) || !triggers.includes(`${one.db}.${one.name}`),
-  );
+  const missing = wanted.programs.filter((one) => !isAttachedToTable(one) || !present.has(getKey(one)));
   const refused = await createStoredObjects(query, missing);
   // A grant may refer to a routine or account that no longer exists.
   for (const grant of record[lastInUse]?.grants ?? []) await ignoreRejection(query(grant));
@@ -237,7 +246,10 @@ async function ignoreRejection(pending: Promise<unknown>): Promise<void> {
 /** Drops databases that did not exist before the restore, if they are empty. */
 async function dropEmpty(query: SqlQueryFunction, names: readonly string[]): Promise<void> {
   for (const name of names)
-    if ((await query(`SHOW TABLES FROM ${quoteSqlIdentifier(name)}`)).length === 0)
+    if (
+      (await query(`SHOW TABLES FROM ${quoteSqlIdentifier(name)}`)).length === 0 &&
+      (await query(buildStoredObjectsQuery([name]))).length === 0
+    )
       await query(`DROP DATABASE ${quoteSqlIdentifier(name)}`);
 }
 
