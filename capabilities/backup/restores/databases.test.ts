@@ -94,6 +94,36 @@ test.each([
   expect([w.describeRestore("back"), users(), jobs()]).toEqual([told, [], []]);
 });
 
+test.each([
+  [
+    undefined,
+    /pre-restore data in porpoise_former_00000001_app; /,
+    "Reverted tables app.orders, app.items to the pre-restore data.",
+  ],
+  [
+    "copy",
+    /as of \S+ into database copy\. /,
+    "Reverted the restore and dropped the copies of tables app.orders, app.items in database copy.",
+  ],
+])("restores tables into %s without closing the cluster, and reverts", async (into, awaiting, reverted) => {
+  const tables = ["orders", "items"].map((name) => ({ database: "app", name }));
+  w.createRestore("back", { tables, ...(into !== undefined && { into }) });
+  await reconcileTimes(2);
+  await markUsersReady();
+  expect(w.jobs().map((job) => w.getJobConfig(job))).toMatchObject([
+    { databases: [], selection: { tables, ...(into !== undefined && { into }) } },
+  ]);
+  await finishJob(SUCCESSFUL_BACKUP_RESULT);
+  await w.run();
+  await finishJob({ refused: [] });
+  expect(w.describeRestore("back")).toMatch(awaiting);
+  w.changeRestore("back", { conclude: "revert" });
+  await w.run();
+  await markUsersReady();
+  await finishJob({ refused: [] });
+  expect([w.describeRestore("back"), w.isClosed(), w.orders]).toEqual([`Reverted: ${reverted}`, false, []]);
+});
+
 test("reports why a database restore failed and leaves nothing behind", async () => {
   w.createRestore("back", { databases: ["sales"] });
   await reconcileTimes(2);

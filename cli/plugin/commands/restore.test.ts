@@ -5,6 +5,8 @@ import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlr
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
+const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
+
 let person: CliTestHarness;
 beforeEach(() => {
   person = new CliTestHarness();
@@ -64,6 +66,67 @@ test("restore --into creates a new cluster without asking for confirmation", asy
   });
 });
 
+describe("restore --table", () => {
+  const tables = [{ database: "app", name: "orders" }];
+
+  test("replaces only the named tables, after confirmation", async () => {
+    person.answers = ["shop"];
+    const { err } = await person.runCommand("restore", "shop", "--table=app.orders", "--no-wait");
+    expect(err).toContain("This replaces app.orders of cluster shop");
+    expect(restores()[0]?.spec).toEqual({ cluster: "shop", confirm: "shop", backup: "nightly", tables });
+  });
+
+  test("with --into makes copies in a database instead of a cluster, and asks for no confirmation", async () => {
+    person.meanwhile = becomes({ phase: "AwaitingConclusion", restoredTo: "2026-11-21T08:41:00Z" });
+    const { out, code } = await person.runCommand("restore", "shop", "--table=app.orders", "--into=copy");
+    expect(out).toContain(
+      "Restored app.orders of cluster shop as of 2026-11-21T08:41:00Z into database copy",
+    );
+    expect(restores()[0]?.spec).toEqual({ cluster: "shop", backup: "nightly", tables, into: "copy" });
+    expect([code, person.api.all("MySQLCluster").length]).toEqual([0, 1]);
+
+    person.meanwhile = becomes({ phase: "Reverted" });
+    const reverted = await person.runCommand("restore", "shop", "--conclude=revert", "--yes");
+    expect(reverted.err).toContain("This drops the copy of table app.orders in database copy.");
+    expect(reverted.out).toBe("Restore reverted: dropped the copy of table app.orders in database copy\n");
+  });
+});
+
+describe("restore --skip", () => {
+  const putBackup = (name: string, endTime: string, gtid: string): void =>
+    void person.api.put({
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackup",
+      metadata: { name, namespace: "retail" },
+      spec: { cluster: "shop" },
+      status: { phase: "Succeeded", endTime, gtid },
+    } as MySQLBackup);
+  const restoreLatest = (...flags: string[]) =>
+    person.runCommand("restore", "shop", "--to=latest", "--yes", "--no-wait", ...flags);
+  beforeEach(() => {
+    putBackup("nightly", "2026-11-21T02:30:00Z", `${UUID}:1-10`);
+    putBackup("morning", "2026-11-21T06:30:00Z", `${UUID}:1-20`);
+  });
+
+  test("starts from a backup that precedes all skipped transactions", async () => {
+    await restoreLatest(`--skip=${UUID}:25`, `--skip=${UUID}:15`);
+    expect(restores()[0]?.spec).toMatchObject({ backup: "nightly", skipGtids: `${UUID}:15:25` });
+  });
+
+  test("fails if every backup contains a skipped transaction", async () => {
+    const { err, code } = await restoreLatest(`--skip=${UUID}:5`);
+    expect(err).toContain("already contains a skipped transaction");
+    expect([code, restores()]).toEqual([4, []]);
+  });
+
+  test("also applies to a new cluster", async () => {
+    await restoreLatest(`--skip=${UUID}:25`, "--into=again");
+    expect(person.api.find("MySQLCluster retail/again")).toMatchObject({
+      spec: { bootstrap: { restore: { backup: "morning", skipGtids: `${UUID}:25` } } },
+    });
+  });
+});
+
 describe("restore --conclude", () => {
   beforeEach(async () => {
     await person.runCommand("restore", "shop", "--yes", "--no-wait");
@@ -96,6 +159,10 @@ test.each([
   ],
   [["--backup=weekly"], "MySQLBackup weekly not found in namespace retail", 4],
   [["--into=again", "--database=orders"], "omit --database", 2],
+  [["--table=orders"], '--table must have the form database.table; got "orders"', 2],
+  [["--table=app.orders", "--database=app"], "--table and --database cannot be combined", 2],
+  [[`--skip=${UUID}:5`], "add --to", 2],
+  [["--to=latest", "--skip=5"], '--skip must be a GTID or a GTID set; got "5"', 2],
 ])("restore rejects %j", async (flags, message, exit) => {
   const { err, code } = await person.runCommand("restore", "shop", ...flags);
   expect(err).toContain(message);

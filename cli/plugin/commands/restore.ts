@@ -13,14 +13,15 @@ import { getConditionMessage } from "../actions/progress";
 import { resolveClusterArgument } from "../framework/clusters";
 import { CLI_EXIT_CODES, CliError } from "../framework/errors";
 import { defineCommand, type CommandInvocation } from "../framework/command";
-import { selectBaseBackup, type PointInTimeTarget } from "../restore/backups";
+import { selectBaseBackup } from "../restore/backups";
 import {
   getRestoreConclusionProgress,
   buildRestoredCluster,
   buildInPlaceRestore,
   getRestoreProgress,
+  type BackupAndRecoveryTarget,
 } from "../restore/objects";
-import { parseRestoreSelection, parseSkippedGtids } from "../restore/selection";
+import { parseRestoreSelection, parseSkippedGtids, precedesSkippedGtids } from "../restore/selection";
 import { parseRecoveryTarget, getLocalTimeZone } from "../restore/target";
 
 const FLAGS = {
@@ -97,7 +98,7 @@ kubectl porpoise restore shop --conclude=accept`,
     const target = parseRecoveryTarget(to, { nowMs, zone: getLocalTimeZone(call.world.environment) });
     const cluster = await resolveClusterArgument(call, call.words[0]);
     if (how !== undefined) return concludeRestore(call, cluster, how as Conclusion);
-    const backup = await resolveBaseBackup(call, cluster, target.to);
+    const backup = await resolveBaseBackup(call, cluster, { to: target.to, skipGtids });
     call.output.printNotice(`Recovery target: ${target.description}`);
     call.output.printNotice(
       `Base backup: ${backup.metadata.name}, completed at ${backup.status?.endTime ?? "an unknown time"}`,
@@ -113,13 +114,30 @@ kubectl porpoise restore shop --conclude=accept`,
 async function resolveBaseBackup(
   call: RestoreCall,
   cluster: MySQLCluster,
-  to: PointInTimeTarget,
+  { to, skipGtids }: Omit<BackupAndRecoveryTarget, "backup">,
 ): Promise<MySQLBackup> {
   const { api } = await call.connect();
   const { namespace } = cluster.metadata;
   const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;
   const { backup: name } = call.switches;
-  if (name === undefined) return selectBaseBackup(to, cluster, await api.list<MySQLBackup>(kind));
+  if (name === undefined) {
+    const backups = await api.list<MySQLBackup>(kind);
+    const newest = selectBaseBackup(to, cluster, backups);
+    if (skipGtids === undefined || precedesSkippedGtids(newest, skipGtids)) return newest;
+    try {
+      return selectBaseBackup(
+        to,
+        cluster,
+        backups.filter((one) => precedesSkippedGtids(one, skipGtids)),
+      );
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      throw new CliError(
+        `cannot skip ${skipGtids}: every backup of cluster ${cluster.metadata.name} that can reach the target already contains a skipped transaction`,
+        CLI_EXIT_CODES.absent,
+      );
+    }
+  }
   const named = await api.get<MySQLBackup>({ ...kind, name });
   if (named) return named;
   throw new CliError(`MySQLBackup ${name} not found in namespace ${namespace}`, CLI_EXIT_CODES.absent);

@@ -1,5 +1,6 @@
 /** Parses the flags that select which data and which transactions are restored. */
-import { formatGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { containsGtidSet, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../../api/mysql/gtid";
 import { parseTableName, type TableName } from "../../../api/mysql/tableName";
 import { createUsageError } from "../framework/errors";
 import type { RestoreSelection } from "./objects";
@@ -43,6 +44,12 @@ export function parseSkippedGtids(values: readonly string[], to: string | undefi
       `--skip must be a GTID or a GTID set; got ${JSON.stringify(invalid)}. Use a value such as uuid:23 or uuid:23-25`,
     );
   return formatGtidSet(parseGtidSet(values.join(",")));
+}
+
+/** A transaction can be skipped only if the replay starts from a backup that precedes it. */
+export function precedesSkippedGtids({ status }: MySQLBackup, skipGtids: string): boolean {
+  const skipped = parseGtidSet(skipGtids);
+  return containsGtidSet(subtractGtidSet(skipped, parseGtidSet(status?.gtid ?? "")), skipped);
 }
 
 function isGtidSet(text: string): boolean {

@@ -100,6 +100,22 @@ export const RESTORE_REJECTION_ROWS = [
     says: "spec.databases: is reserved; got mysql. List only application databases.",
   },
   {
+    what: "`tables` together with `databases`",
+    says: "spec.tables: cannot be combined with databases or followed; got databases. Remove one of the fields.",
+  },
+  {
+    what: "`into` without `tables`",
+    says: "spec.into: requires tables; got app_recovered. List the tables to copy, or remove into.",
+  },
+  {
+    what: "a copy in the table's own database",
+    says: "spec.into: must differ from the database of table app.orders; got app. Choose another database, or remove into to restore the table in place.",
+  },
+  {
+    what: "two copies with the same name",
+    says: "spec.tables[1]: would have the same name in app_recovered as app.orders; got web.orders. Restore the two tables separately, into different databases.",
+  },
+  {
     what: "changing `conclude` after it is set",
     says: "spec.conclude: cannot be changed once it is set; got accept -> revert. Revert the change.",
   },

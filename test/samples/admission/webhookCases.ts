@@ -420,4 +420,25 @@ export const WEBHOOK_REJECTION_CASES: readonly AdmissionCase[] = [
     create: resourceFixture("MySQLRestore", { backup: "nightly", confirm: "shop", databases: ["mysql"] }),
     says: "spec.databases: is reserved; got mysql. List only application databases.",
   },
+  {
+    there: [healthyClusterFixture()],
+    create: resourceFixture("MySQLRestore", {
+      backup: "nightly",
+      into: "app",
+      tables: [{ database: "app", name: "orders" }],
+    }),
+    says: "spec.into: must differ from the database of table app.orders; got app. Choose another database, or remove into to restore the table in place.",
+  },
+  {
+    there: [healthyClusterFixture()],
+    create: resourceFixture("MySQLRestore", {
+      backup: "nightly",
+      into: "app_recovered",
+      tables: [
+        { database: "app", name: "orders" },
+        { database: "web", name: "orders" },
+      ],
+    }),
+    says: "spec.tables[1]: would have the same name in app_recovered as app.orders; got web.orders. Restore the two tables separately, into different databases.",
+  },
 ];

@@ -1,0 +1,247 @@
+/**
+ * Tests swapping individual tables on a real server. The server plays both parts: its tables are first staged,
+ * as on the scratch server, and the live databases are then created again.
+ */
+import { mkdtemp } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { TableSelection } from "../../../../api/wire/restore";
+import { assertRestorable } from "../../../../workloads/backup/databases/checks";
+import type { SqlQueryFunction } from "../../../../workloads/backup/databases/primary";
+import { createDatabaseRestoreRecord } from "../../../../workloads/backup/databases/record";
+import { buildTableScope, renameTablesForStaging } from "../../../../workloads/backup/databases/selectTables";
+import { quoteTableName } from "../../../../workloads/backup/databases/storedObjects";
+import { swapDatabases } from "../../../../workloads/backup/databases/swap";
+import { DATABASE_SWAP_STEPS } from "../../../../workloads/backup/databases/swapSteps";
+import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS } from "../../../../workloads/backup/physical/mysqld";
+import { writeMysqldWrapperScript } from "../../../kit/process/backupJob";
+import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
+import { removeDirectoryTree } from "../../historyServer";
+
+const ID = "aaaaaaaa";
+const ORDERS = { database: "shop", name: "orders" };
+const CUSTOMERS = { database: "shop", name: "customers" };
+const UNUSUAL = { database: "café.`26", name: "it's a \\ `table`" };
+
+const SCHEMA = [
+  "CREATE DATABASE shop",
+  "CREATE TABLE shop.customers (id INT PRIMARY KEY, region INT, UNIQUE (region, id))",
+  "CREATE TABLE shop.audit (n INT AUTO_INCREMENT PRIMARY KEY, note TEXT)",
+  `CREATE TABLE shop.orders (id INT PRIMARY KEY, customer INT, region INT, follows INT, total INT CHECK (total > 0),
+     doubled INT AS (2 * total) STORED, FOREIGN KEY (customer) REFERENCES shop.customers (id) ON DELETE CASCADE,
+     CONSTRAINT placed_in FOREIGN KEY (region, customer) REFERENCES shop.customers (region, id) ON DELETE CASCADE,
+     CONSTRAINT sequel FOREIGN KEY (follows) REFERENCES shop.orders (id) ON DELETE SET NULL)`,
+  "CREATE VIEW shop.totals AS SELECT SUM(total) total FROM shop.orders",
+  "CREATE TRIGGER shop.welcomed AFTER INSERT ON shop.customers FOR EACH ROW INSERT INTO shop.audit (note) VALUES ('customer')",
+  // The swap must not write its own literals in this mode after it has recreated the trigger.
+  "SET sql_mode='NO_BACKSLASH_ESCAPES'",
+  `CREATE TRIGGER shop.noted AFTER INSERT ON shop.orders FOR EACH ROW INSERT INTO shop.audit (note) VALUES ("a \\ order")`,
+  "INSERT INTO shop.customers VALUES (1, 1), (2, 1)",
+  "INSERT INTO shop.orders (id, customer, region, total) VALUES (1, 1, 1, 10), (2, 2, 1, 20)",
+  "CREATE DATABASE `café.``26`",
+  `CREATE TABLE ${quoteTableName(UNUSUAL)} (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 2`,
+  `INSERT INTO ${quoteTableName(UNUSUAL)} VALUES (1), (2)`,
+];
+
+let directory = "";
+let server: JobMysqld;
+
+beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), "porpoise-tables-"));
+  const command = [writeMysqldWrapperScript(directory, prepareMysqlPackage())];
+  const program = { command, signal: new AbortController().signal };
+  await JobMysqld.initialise(program, join(directory, "data"), {});
+  server = await JobMysqld.start(program, join(directory, "data"), NON_DURABLE_MYSQLD_OPTIONS);
+}, 300_000);
+afterAll(async () => {
+  await server?.kill();
+  await removeDirectoryTree(directory);
+});
+
+const run = (...statements: readonly string[]): Promise<void> =>
+  server.inOneSession(async (query) => {
+    for (const statement of statements) await query(statement);
+  });
+
+const readColumn = async (statement: string): Promise<string[]> =>
+  (await server.query(statement)).map((row) => String(Object.values(row)[0]));
+
+const listDatabases = (): Promise<string[]> =>
+  readColumn(
+    "SELECT schema_name FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema') ORDER BY 1",
+  );
+
+async function dropDatabases(isDropped: (name: string) => boolean): Promise<void> {
+  const names = (await listDatabases()).filter(isDropped);
+  await run(
+    "SET foreign_key_checks=0",
+    ...names.map((name) => `DROP DATABASE \`${name.replaceAll("`", "``")}\``),
+  );
+}
+
+/** Returns the definition, rows and triggers of each table outside Porpoise's databases. */
+async function readTables(): Promise<Record<string, unknown>> {
+  const all: Record<string, unknown> = {};
+  const triggers = await server.query(
+    "SELECT trigger_schema db, event_object_table owner, trigger_name, action_statement, sql_mode FROM information_schema.triggers",
+  );
+  for (const { db, name } of await server.query(
+    "SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema NOT REGEXP '^(mysql|sys|performance_schema|porpoise)'",
+  )) {
+    const table = quoteTableName({ database: String(db), name: String(name) });
+    all[`${String(db)}.${String(name)}`] = [
+      await server.query(`SHOW CREATE TABLE ${table}`),
+      await server.query(`SELECT * FROM ${table} ORDER BY 1`),
+      triggers.filter((one) => one["db"] === db && one["owner"] === name),
+    ];
+  }
+  return all;
+}
+
+/** Stages the tables, recreates the databases and applies the mistakes. Returns the tables before the mistakes. */
+async function stage(
+  selection: TableSelection,
+  ...mistakes: readonly string[]
+): Promise<Record<string, unknown>> {
+  await dropDatabases(() => true);
+  await run("CREATE DATABASE porpoise", ...SCHEMA);
+  const record = await server.inOneSession((query) => renameTablesForStaging(query, ID, selection));
+  await dropDatabases((name) => !name.startsWith("porpoise"));
+  await run(...SCHEMA);
+  const good = await readTables();
+  await run(...mistakes);
+  await server.inOneSession((query) => createDatabaseRestoreRecord(query, ID, record));
+  return good;
+}
+
+const runStep = (step: keyof typeof DATABASE_SWAP_STEPS): Promise<readonly string[]> =>
+  server.inOneSession((query) => DATABASE_SWAP_STEPS[step](query, ID));
+
+const check = (selection: TableSelection): Promise<void> =>
+  server.inOneSession((query) => assertRestorable(query, buildTableScope(selection)));
+
+test("replaces tables with their triggers and foreign keys, changes no other table, and reverts", async () => {
+  const good = await stage(
+    { tables: [ORDERS, UNUSUAL] },
+    "DELETE FROM shop.orders WHERE id = 1",
+    "DROP TRIGGER shop.noted",
+    "INSERT INTO shop.customers VALUES (3, 1)",
+    `TRUNCATE ${quoteTableName(UNUSUAL)}`,
+  );
+  const bad = await readTables();
+  const listIndexIds = (): Promise<string[]> =>
+    readColumn(
+      "SELECT i.index_id FROM information_schema.innodb_indexes i JOIN information_schema.innodb_tables t USING (table_id) WHERE t.name = 'shop/orders' ORDER BY 1",
+    );
+  const indexIds = await listIndexIds();
+  expect(await runStep("take")).toEqual([]);
+  expect(await readTables()).toEqual({
+    ...good,
+    "shop.customers": bad["shop.customers"],
+    "shop.audit": bad["shop.audit"],
+  });
+  expect(await readColumn("SELECT total FROM shop.totals")).toEqual(["30"]);
+  expect(await runStep("revert")).toEqual([]);
+  expect(await readTables()).toEqual(bad);
+  expect(await listIndexIds(), "no index was rebuilt under the lock").toEqual(indexIds);
+  expect(await listDatabases()).toEqual([UNUSUAL.database, "porpoise", "shop"]);
+});
+
+test("a cascade reaches the restored table, but not the table that is set aside", async () => {
+  await stage({ tables: [ORDERS] });
+  await runStep("take");
+  await run("DELETE FROM shop.customers WHERE id = 1");
+  expect(await readColumn("SELECT id FROM shop.orders")).toEqual(["2"]);
+  expect(await readColumn(`SELECT id FROM porpoise_former_${ID}_shop.orders ORDER BY 1`)).toEqual(["1", "2"]);
+});
+
+test("brings back a dropped table that another table still refers to, and a revert keeps that key", async () => {
+  const good = await stage({ tables: [CUSTOMERS] }, "SET foreign_key_checks=0", "DROP TABLE shop.customers");
+  const bad = await readTables();
+  await check({ tables: [CUSTOMERS] });
+  expect([await runStep("take"), await readTables()]).toEqual([[], good]);
+  expect([await runStep("revert"), await readTables()]).toEqual([[], bad]);
+});
+
+test("a copy has no triggers or foreign keys, and a revert drops only the copy", async () => {
+  const good = await stage({ tables: [ORDERS, CUSTOMERS], into: "copy" });
+  expect(await runStep("take")).toEqual([]);
+  await run("INSERT INTO copy.orders (id, customer, total) VALUES (3, 99, 5)", "DELETE FROM copy.customers");
+  expect(await readTables()).toMatchObject(good);
+  expect(await readColumn("SELECT doubled FROM copy.orders ORDER BY id")).toEqual(["20", "40", "10"]);
+  await run("CREATE PROCEDURE copy.compare() DO 1");
+  await runStep("revert");
+  expect(await readTables()).toEqual(good);
+  await run("CALL copy.compare()");
+});
+
+test("a copy does not overwrite a table that appeared during the load", async () => {
+  const selection = { tables: [ORDERS], into: "copy" };
+  await stage(selection, "CREATE DATABASE copy", "CREATE TABLE copy.orders (id INT PRIMARY KEY)");
+  const before = await readTables();
+  await expect(check(selection)).rejects.toThrow(/^table copy.orders already exists/);
+  await expect(runStep("take")).rejects.toThrow(/^table copy.orders already exists/);
+  await runStep("giveUp");
+  expect(await readTables()).toEqual(before);
+});
+
+test("a referenced table is replaced only together with the tables that refer to it", async () => {
+  await stage({ tables: [CUSTOMERS] });
+  const message =
+    /^cannot replace table shop.customers, because foreign key orders_ibfk_1 of table shop.orders/;
+  await expect(check({ tables: [CUSTOMERS] })).rejects.toThrow(message);
+  await expect(runStep("take")).rejects.toThrow(message);
+  await expect(check({ tables: [{ database: "shop", name: "totals" }] })).rejects.toThrow(/is now a view/);
+  const good = await stage({ tables: [CUSTOMERS, ORDERS] }, "DELETE FROM shop.customers");
+  expect([await runStep("take"), await readTables()]).toEqual([[], good]);
+});
+
+test("a revert keeps the restored table if the pre-restore table has been deleted", async () => {
+  const good = await stage({ tables: [ORDERS] }, "DELETE FROM shop.orders");
+  await runStep("take");
+  await run(`DROP DATABASE porpoise_former_${ID}_shop`);
+  await expect(runStep("revert")).rejects.toThrow(/shop.orders was removed outside this restore/);
+  expect(await readTables()).toEqual(good);
+});
+
+test("reports a trigger whose name another table now uses", async () => {
+  await stage(
+    { tables: [ORDERS] },
+    "DROP TABLE shop.orders",
+    "CREATE TRIGGER shop.noted BEFORE DELETE ON shop.audit FOR EACH ROW DO 1",
+  );
+  expect(await runStep("take")).toEqual([expect.stringMatching(/^trigger shop.noted: .*already exists/)]);
+});
+
+/** Fails like a lost connection from the modifying statement number `at` on. */
+function disconnectAt(query: SqlQueryFunction, at: number): SqlQueryFunction {
+  let changes = 0;
+  return (statement) => {
+    if (!/^(SELECT|SHOW|SET|USE|UNLOCK)/.test(statement)) changes += 1;
+    return changes >= at ? Promise.reject(new Error("disconnected")) : query(statement);
+  };
+}
+
+test("a retry completes a swap of tables that was interrupted at any statement", async () => {
+  const good = await stage(
+    { tables: [ORDERS] },
+    "DELETE FROM shop.orders WHERE id = 1",
+    "ALTER TABLE shop.orders DROP FOREIGN KEY sequel",
+  );
+  const bad = await readTables();
+  let interruptions = 1;
+  for (let at = 1; interruptions > 0; at += 1) {
+    interruptions = 0;
+    for (const take of ["restored", "former"] as const) {
+      await server
+        .inOneSession((query) => swapDatabases(disconnectAt(query, at), { id: ID, take }))
+        .catch((error: Error) => {
+          expect(error.message).toBe("disconnected");
+          interruptions += 1;
+        });
+      expect(await server.inOneSession((query) => swapDatabases(query, { id: ID, take }))).toEqual([]);
+      expect([at, await readTables()]).toEqual([at, take === "restored" ? good : bad]);
+    }
+  }
+}, 600_000);
