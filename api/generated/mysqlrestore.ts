@@ -12,6 +12,13 @@ export interface MySQLRestoreSpecTo {
   readonly latest?: boolean;
 }
 
+export interface MySQLRestoreSpecTablesItem {
+  /** Database that contained the table, without quotes. */
+  readonly database: string;
+  /** Name of the table, without quotes. */
+  readonly name: string;
+}
+
 /** Source and target of the restore. Only conclude can be changed after creation. */
 export interface MySQLRestoreSpec {
   /** Name of the MySQLCluster whose data is replaced. Immutable. */
@@ -30,9 +37,13 @@ export interface MySQLRestoreSpec {
   readonly to?: MySQLRestoreSpecTo;
   /** Databases to restore. Other databases remain online. Defaults to everything in the backup. Immutable. */
   readonly databases?: readonly string[];
+  /** Tables to restore. They replace the current tables unless into is set. Other tables remain online and unchanged. Immutable. */
+  readonly tables?: readonly MySQLRestoreSpecTablesItem[];
+  /** Database that receives copies of the tables, without their triggers and foreign keys. It is created if necessary, and no existing table is replaced. Immutable. */
+  readonly into?: string;
   /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. Immutable. */
   readonly skipGtids?: string;
-  /** Must equal the cluster's name, to confirm that the data of a running cluster will be replaced. Immutable. */
+  /** Must equal the cluster's name, to confirm that the data of a running cluster will be replaced. Not required with into. Immutable. */
   readonly confirm?: string;
   /** Set this field in phase AwaitingConclusion, after you have checked the restored data. accept deletes the previous data, and revert switches back to it. */
   readonly conclude?: "accept" | "revert";

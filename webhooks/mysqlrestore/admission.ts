@@ -13,6 +13,7 @@ import {
 } from "../common/cluster";
 import { createCrossNamespaceRule } from "../common/crossNamespace";
 import type { RestoreAdmissionFacts } from "./facts";
+import { warnFormerHistory } from "./formerHistory";
 import {
   warnBackupOfOtherCluster,
   describeRestoreDeletion,
@@ -47,6 +48,7 @@ export const RESTORE_ADMISSION_RULES: readonly AdmissionRule<MySQLRestore, Resto
   warnMissingCluster,
   warnMissingSource,
   warnBackupOfOtherCluster,
+  warnFormerHistory,
   rejectSystemDatabases,
   validateTableNames,
   validateTableCopies,

@@ -2,6 +2,7 @@ import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlback
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
+import { describeFormerHistory, getBackupDataTime } from "../../../api/plan/recoverableBackups";
 import { describeRestoredCopies, listRestoredNames } from "../../../api/plan/restoreScope";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
@@ -101,13 +102,16 @@ kubectl porpoise restore shop --conclude=accept`,
     const backup = await resolveBaseBackup(call, cluster, { to: target.to, skipGtids });
     call.output.printNotice(`Recovery target: ${target.description}`);
     call.output.printNotice(
-      `Base backup: ${backup.metadata.name}, completed at ${backup.status?.endTime ?? "an unknown time"}`,
+      `Base backup: ${backup.metadata.name}, with data from ${getBackupDataTime(backup) ?? "an unknown time"}`,
     );
     if (skipGtids !== undefined) call.output.printNotice(`Skipped transactions: ${skipGtids}`);
     const origin = { backup: backup.metadata.name, to: target.to, skipGtids };
-    return into === undefined || selection.tables
-      ? restoreInPlace(call, cluster, buildInPlaceRestore(cluster, { ...origin, ...selection }, nowMs))
-      : restoreIntoNewCluster(call, buildRestoredCluster(cluster, into, origin));
+    if (into === undefined || selection.tables)
+      return restoreInPlace(call, cluster, buildInPlaceRestore(cluster, { ...origin, ...selection }, nowMs));
+    // Admission gives this warning for a MySQLRestore, but does not know the original of a new cluster.
+    const former = describeFormerHistory(backup, cluster);
+    if (former !== undefined) call.output.printNotice(`Warning: ${former}`);
+    return restoreIntoNewCluster(call, buildRestoredCluster(cluster, into, origin));
   },
 });
 

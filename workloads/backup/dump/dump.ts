@@ -53,7 +53,7 @@ export async function readDumpManifest(
 
 async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
   const { config, around, data } = work;
-  const { program, begunAt, version, options } = await cloneBackupSource(work);
+  const { program, begunAt, dataAt, version, options } = await cloneBackupSource(work);
   const { gtids, scripts, files, administrators, lostDefiners } = await dumpCopy(work, { program, options });
   around.progress.phase("checking");
   const { scratch, clients } = config;
@@ -78,6 +78,7 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     version,
     source: source.instance,
     begunAt,
+    dataAt,
     endedAt: new Date().toISOString(),
     dataBytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
     storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
