@@ -171,6 +171,7 @@ test("restores lost annotations from the Secret and the status", async () => {
   kube.put({ ...stored, metadata: { ...stored.metadata, annotations: {} } });
   await reconcileCluster(ports, KEY);
   expect(cluster()?.metadata.annotations).toEqual({
+    "porpoise.dev/backup-writer": stored.metadata.uid,
     "porpoise.dev/cluster-id": id,
     "porpoise.dev/initialised": "true",
   });
