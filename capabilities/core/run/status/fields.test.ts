@@ -118,7 +118,12 @@ test("populates exactly the status fields that the CRD describes", () => {
       logs: { binary: { maxSize: "1Gi" } },
       backup: { stores: [{ name: "main", ref: { name: "shared" } }] },
     }),
-    status: { ...former, backup: { timelineStarts: [at], timelineEnds: [at] }, access: { approvals } },
+    status: {
+      ...former,
+      clusterId: "c",
+      backup: { timelineStarts: [at], timelineEnds: [at] },
+      access: { approvals },
+    },
   };
   const status = computeTestClusterStatus(cluster, {
     ...ids,
