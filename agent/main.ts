@@ -4,6 +4,9 @@
  */
 import * as path from "node:path";
 import { getErrorMessage } from "../lib/errorMessage";
+import { BUNDLE_CHECK_FLAG, BUNDLE_CHECK_OUTPUT } from "../api/wire/agentUpdate";
+import { SEARCH_COMMAND } from "../api/wire/transactionSearch";
+import { serveSearchRequest } from "../lib/binlogSearch/serve";
 import type { FencedInstance, ClusterIntent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../api/wire/publish";
@@ -30,12 +33,7 @@ import { openIntentStore, type IntentStore } from "./http/intent";
 import { createAgentMetrics, type AgentMetrics } from "./http/metrics";
 import { createQuorumRecoveryHandler } from "./http/recovery";
 import { createSwitchoverCheck, type SwitchoverCheck } from "./http/switchoverCheck";
-import {
-  BUNDLE_CHECK_OUTPUT,
-  BUNDLE_CHECK_FLAG,
-  createAgentUpgradeHandler,
-  hashRunningBundle,
-} from "./http/agentUpgrade";
+import { createAgentUpgradeHandler, hashRunningBundle } from "./http/agentUpgrade";
 import { createInPlaceRestoreHandler } from "./http/restore";
 import { createAgentIdentityCheck, listenWithoutTls, listenWithMutualTls } from "./http/servers";
 import { forwardLateClients, yieldToNewPrimary } from "./lateClients";
@@ -44,6 +42,7 @@ import { QueryLogWatcher } from "./logs/watch";
 import { createMysqldForTopology, type MysqldWithTopologyFactory } from "./memberTopology";
 import { killMysqldViaSupervisor } from "./mysqld/supervisorClient";
 import { printDecryptedBinlog } from "./mysqld/printLog";
+import { openMemberLogs } from "./mysqld/searchLogs";
 import {
   fetchPeerStatus,
   fetchPrimaryAddresses,
@@ -501,7 +500,10 @@ async function restartOnSigterm(topology: ReplicationTopology, log: AgentLogger)
 }
 
 const [, , command, file = ""] = process.argv;
-if (process.argv.includes(BUNDLE_CHECK_FLAG)) process.stdout.write(`${BUNDLE_CHECK_OUTPUT}\n`);
+// The plugin passes BUNDLE_CHECK_FLAG too, so that an older bundle does not start a second agent.
+if (command === SEARCH_COMMAND)
+  void serveSearchRequest((request) => openMemberLogs(readAgentEnv(process.env), request));
+else if (process.argv.includes(BUNDLE_CHECK_FLAG)) process.stdout.write(`${BUNDLE_CHECK_OUTPUT}\n`);
 else
   (command === "binlog" ? printDecryptedBinlog(readAgentEnv(process.env), file) : main()).catch(
     (error: unknown) => {

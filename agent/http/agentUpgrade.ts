@@ -11,7 +11,7 @@ import { pathExists } from "../../lib/pathExists";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { getInstanceName } from "../../api/kinds/names";
 import { replaceFileAtomically } from "../../lib/replaceFile";
-import type { AgentUpdateResponse } from "../../api/wire/agentUpdate";
+import { BUNDLE_CHECK_FLAG, BUNDLE_CHECK_OUTPUT, type AgentUpdateResponse } from "../../api/wire/agentUpdate";
 import { getCanaryBundlePath } from "../supervisor/protocol";
 import { type AgentLogger } from "../log";
 import { MAX_SWITCHOVER_DRAIN_MS } from "../drain/switchoverDrain";
@@ -49,9 +49,6 @@ export interface AgentUpgradeHandler {
   renew(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
 }
 
-/** A bundle that is started with this flag prints BUNDLE_CHECK_OUTPUT and nothing else. */
-export const BUNDLE_CHECK_FLAG = "--check";
-export const BUNDLE_CHECK_OUTPUT = "porpoise-agent";
 const CHECK_TIMEOUT_MS = 15_000;
 const SWITCHOVER_TIMEOUT_MS = MAX_SWITCHOVER_DRAIN_MS + 10_000;
 /** Allows time for the response to be sent. */

@@ -31,6 +31,10 @@ export const BINLOG_EVENT = {
   gtid: 33,
   anonymous: 34,
   previousGtids: 35,
+  /** An update that logs only the changed parts of JSON documents. */
+  partialUpdate: 39,
+  /** All events of a compressed transaction. */
+  payload: 40,
   heartbeatV2: 41,
   taggedGtid: 42,
 } as const;
@@ -145,11 +149,11 @@ function parseTimeAndLength(body: Buffer): Omit<TransactionHeader, "gtid"> {
   const hasOriginal = (body.readUInt8(TIMESTAMPS_OFFSET + 6) & ORIGINAL_FOLLOWS) !== 0;
   const at = hasOriginal ? TIMESTAMPS_OFFSET + 7 : TIMESTAMPS_OFFSET;
   const committed = body.readUIntLE(at, 4) + body.readUIntLE(at + 4, 3) * 2 ** 32;
-  return { committed, bytes: readPackedInteger(body, at + 7) };
+  return { committed, bytes: readPackedNumber(body, at + 7) };
 }
 
 /** Values up to 250 take one byte. Otherwise, the first byte encodes how many bytes follow. */
-function readPackedInteger(body: Buffer, at: number): number {
+export function readPackedNumber(body: Buffer, at: number): number {
   const first = body.readUInt8(at);
   if (first <= 250) return first;
   return first === 254 ? readSafeInteger(body, at + 1) : body.readUIntLE(at + 1, first - 250);

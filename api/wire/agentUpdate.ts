@@ -10,3 +10,7 @@ export const AGENT_UPDATE_RESPONSE_SCHEMA = objectSchema({
   transferredTo: maybe(stringSchema),
 });
 export type AgentUpdateResponse = InferMessage<typeof AGENT_UPDATE_RESPONSE_SCHEMA>;
+
+/** A bundle of any release that is started with this flag prints BUNDLE_CHECK_OUTPUT and nothing else. */
+export const BUNDLE_CHECK_FLAG = "--check";
+export const BUNDLE_CHECK_OUTPUT = "porpoise-agent";

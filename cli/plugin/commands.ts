@@ -27,6 +27,7 @@ import { stopClusterCommand } from "./commands/stop";
 import { switchoverCommand } from "./commands/switchover";
 import { toolboxCommand } from "./commands/toolbox";
 import { topCommand } from "./commands/top";
+import { transactionsCommand } from "./commands/transactions";
 import { upgradeMysqlCommand } from "./commands/upgrade";
 import { usersCommand } from "./commands/users";
 import { verifyCommand } from "./commands/verify";
@@ -37,6 +38,7 @@ const INSPECTION_COMMANDS: readonly CliCommand[] = [
   sqlCommand,
   topCommand,
   logsCommand,
+  transactionsCommand,
   reportCommand,
   explainCommand,
   consoleCommand,

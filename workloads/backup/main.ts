@@ -7,6 +7,8 @@
  *
  * CONFIG is a JSON file written by the controller (see api/wire/), or `-` for standard input. The result or
  * the error is written as JSON to the termination message, and the exit code is 0 or 1.
+ *
+ * The plugin runs `backup.js transactions CONFIG` beside the archiver (api/wire/transactionSearch.ts).
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { ArchiverConfig } from "../../api/wire/archive";
@@ -28,6 +30,8 @@ import type {
 } from "../../api/wire/backups";
 import type { AdoptSnapshotConfig, SnapshotJobConfig } from "../../api/wire/snapshots";
 import type { SchemaCheckJobConfig } from "../../api/wire/upgradeCheck";
+import { SEARCH_COMMAND } from "../../api/wire/transactionSearch";
+import { serveSearchRequest } from "../../lib/binlogSearch/serve";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { runArchiver } from "./archiver/archiver";
 import { createArchiveStateReporter } from "./archiver/podReporter";
@@ -53,6 +57,7 @@ import { findLogicalBackup, restoreLogicalBackup } from "./dump/restore";
 import { runRestoreTest } from "./physical/restoreTest";
 import { openBackupStore } from "./store/open";
 import { DEFAULT_STORE_LIMITS } from "./store/requests";
+import { openArchivedLogs } from "./transactions/archivedLogs";
 
 /** Kubernetes limits a termination message to 4,096 bytes. */
 const MAX_MESSAGE_LENGTH = 3_000;
@@ -267,10 +272,20 @@ function exitWithError(error: unknown): never {
   process.exit(1);
 }
 
-// Node.js would exit with code 0 if the command waits for something that can no longer happen.
-process.once("beforeExit", () => exitWithError(new Error("the Job stopped before its command had finished")));
+const [, , commandName, configFile = ""] = process.argv;
+if (commandName === SEARCH_COMMAND) {
+  // A search has its own output, and must not write the archiver's termination message.
+  void serveSearchRequest((request) =>
+    openArchivedLogs(JSON.parse(readFileSync(configFile, "utf8")) as ArchiverConfig, request),
+  );
+} else {
+  // Node.js would exit with code 0 if the command waits for something that can no longer happen.
+  process.once("beforeExit", () =>
+    exitWithError(new Error("the Job stopped before its command had finished")),
+  );
 
-main(process.argv.slice(2)).then((result) => {
-  writeResult(result);
-  process.exit(0);
-}, exitWithError);
+  main(process.argv.slice(2)).then((result) => {
+    writeResult(result);
+    process.exit(0);
+  }, exitWithError);
+}

@@ -5,7 +5,12 @@
 import { crc32 } from "node:zlib";
 import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../../api/mysql/binlog";
 import { EVENT_CHECKSUM_BYTES, readMappedTableName } from "../../../api/mysql/events";
-import { parseTableMapColumns, readPackedInteger, type ColumnLengthReader } from "./columns";
+import {
+  parseTableMapColumns,
+  readPackedInteger,
+  TYPED_ARRAY_COLUMN_TYPE,
+  type MappedColumn,
+} from "../../../api/mysql/columns";
 
 /** The transactions cannot be rolled back, and nothing was changed. The message is a complete clause. */
 export class RollbackImpossibleError extends Error {}
@@ -43,7 +48,7 @@ export const isRowEventType = (type: number): boolean => type in INVERSE_TYPE;
 export function invertRowEvent(event: Buffer, map: Buffer): Buffer {
   const type = event.readUInt8(4);
   const columns = parseTableMapColumns(map);
-  if (columns === undefined)
+  if (columns === undefined || columns.some((column) => column.type === TYPED_ARRAY_COLUMN_TYPE))
     throw new RollbackImpossibleError(`${readMappedTableName(map)} has a column of an unknown type`);
   const widthAt = EXTRA_AT + event.readUInt16LE(EXTRA_AT);
   const [width, presentAt] = readPackedInteger(event, widthAt);
@@ -78,11 +83,11 @@ const isSet = (bytes: Buffer, at: number, bit: number): boolean =>
   ((bytes.readUInt8(at + (bit >> 3)) >> (bit & 7)) & 1) === 1;
 
 /** Each image has a NULL bitmap followed by the non-NULL values. */
-function splitRowImages(rows: Buffer, columns: readonly ColumnLengthReader[]): Buffer[] {
+function splitRowImages(rows: Buffer, columns: readonly MappedColumn[]): Buffer[] {
   const images: Buffer[] = [];
   for (let from = 0; from < rows.length;) {
     let at = from + Math.ceil(columns.length / 8);
-    for (const [column, readLength] of columns.entries())
+    for (const [column, { readLength }] of columns.entries())
       if (!isSet(rows, from, column)) at += readLength(rows, at);
     if (at > rows.length)
       throw new RollbackImpossibleError("a row in the binary log is longer than its event");

@@ -99,6 +99,16 @@ export interface CapturedProcessOutput {
   readonly err: string;
 }
 
+/** A child process whose output is read while it runs. Its standard input stays open until `stop`. */
+export interface StreamingProcess {
+  /** The lines of standard output. The process blocks while they are not read. */
+  readonly lines: AsyncIterable<string>;
+  /** Resolves when the process has ended and its output has been read. */
+  readonly ended: Promise<Omit<CapturedProcessOutput, "out">>;
+  /** Closes standard input, and kills the process if that does not end it promptly. */
+  stop(): void;
+}
+
 /** The terminal, clock, processes and files that commands use. Tests substitute a fake. */
 export interface CliHost {
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -121,6 +131,8 @@ export interface CliHost {
     input: string,
     limitMs?: number,
   ): Promise<CapturedProcessOutput>;
+  /** Starts a program, and writes `input` to its standard input. */
+  start(program: string, words: readonly string[], input: string): Promise<StreamingProcess>;
   /** Writes a new file that only its owner can read. Returns false if the file already exists. */
   save(path: string, content: Buffer): Promise<boolean>;
   /** @param warned receives admission warnings */

@@ -42,6 +42,8 @@ export function createCliHost(program: CliProgram, verbs: readonly CliCommand[])
     run: async (command, words) => (await import("./processes")).runInteractiveProcess(command, words),
     capture: async (command, words, input, limitMs) =>
       (await import("./processes")).captureProcessOutput(command, words, input, limitMs),
+    start: async (command, words, input) =>
+      (await import("./processes")).startStreamingProcess(command, words, input),
     save,
     connect: async (common, warned) => {
       const { connectWithKubeconfig } = await import("./kubeconfig");

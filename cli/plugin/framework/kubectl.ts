@@ -1,7 +1,7 @@
 /** Runs kubectl for features that are not worth reimplementing, such as terminals in pods. */
 import { CLI_EXIT_CODES, CliError } from "./errors";
 import type { GlobalFlagValues } from "./flags";
-import type { CapturedProcessOutput, CommandInvocation, CliHost } from "./command";
+import type { CapturedProcessOutput, CommandInvocation, CliHost, StreamingProcess } from "./command";
 
 /** Returns the flags that connect kubectl to the same API server as the same user. */
 function formatConnectionFlags(common: GlobalFlagValues): string[] {
@@ -30,6 +30,13 @@ export async function buildKubectlConnectionFlags({
  */
 export const runKubectl = (host: CliHost, args: readonly string[]): Promise<number> =>
   explainMissingKubectl(host.run("kubectl", args));
+
+/** @throws CliError if kubectl is not installed */
+export const startKubectl = (
+  host: CliHost,
+  args: readonly string[],
+  input: string,
+): Promise<StreamingProcess> => explainMissingKubectl(host.start("kubectl", args, input));
 
 /** kubectl's --request-timeout does not apply once an exec session is open. */
 const CAPTURE_LIMIT_MS = 45_000;

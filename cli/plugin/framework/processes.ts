@@ -1,7 +1,9 @@
 /** Runs child processes. */
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { constants } from "node:os";
-import type { CapturedProcessOutput } from "./command";
+import type { Readable } from "node:stream";
+import type { CapturedProcessOutput, StreamingProcess } from "./command";
 import { CLI_EXIT_CODES, CliError } from "./errors";
 
 /** Runs a program on the user's terminal and returns its exit code. */
@@ -50,4 +52,45 @@ export function captureProcessOutput(
     // The child may exit without reading its input.
     child.stdin.on("error", () => undefined).end(input);
   });
+}
+
+const STOP_GRACE_MS = 1_000;
+const MAX_ERROR_LENGTH = 4_000;
+
+/** @throws Error if the program cannot be started */
+export async function startStreamingProcess(
+  program: string,
+  args: readonly string[],
+  input: string,
+): Promise<StreamingProcess> {
+  const child = spawn(program, args, { stdio: "pipe" });
+  await once(child, "spawn");
+  let err = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    err = (err + text).slice(-MAX_ERROR_LENGTH);
+  });
+  child.stdin.on("error", () => undefined).write(input);
+  // Node.js discards the unread output of a process that has exited, unless the stream is being consumed.
+  child.stdout.on("readable", () => undefined);
+  return {
+    lines: readLines(child.stdout),
+    ended: new Promise((resolve) => child.on("close", (code) => resolve({ code: code ?? 128, err }))),
+    stop() {
+      child.stdin.end();
+      setTimeout(() => {
+        child.kill("SIGKILL");
+        for (const pipe of child.stdio) pipe?.destroy();
+      }, STOP_GRACE_MS).unref();
+    },
+  };
+}
+
+/** Unlike `readline`, this reads no further than its consumer. An unterminated last line is dropped. */
+async function* readLines(stream: Readable): AsyncGenerator<string> {
+  let rest = "";
+  for await (const text of stream.setEncoding("utf8") as AsyncIterable<string>) {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop() ?? "";
+    yield* lines;
+  }
 }

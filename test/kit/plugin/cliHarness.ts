@@ -1,4 +1,5 @@
 /** Runs CLI commands in process, with a fake terminal and an in-memory Kubernetes API. */
+import { Readable } from "node:stream";
 import { buildKubeApiPath } from "../../../lib/kube/client";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
 import {
@@ -14,6 +15,7 @@ import type {
   CliKubeClient,
   CliCommand,
   CliHost,
+  StreamingProcess,
 } from "../../../cli/plugin/framework/command";
 import type { CliOutputStream } from "../../../cli/plugin/framework/output";
 import { KUBECTL_PLUGIN_PROGRAM, type CliProgram } from "../../../cli/plugin/framework/program";
@@ -164,6 +166,12 @@ export class CliTestHarness {
     out: "",
     err: "",
   });
+  /** Starts an external command whose output the CLI streams. By default, `written` supplies that output. */
+  startProcess = async (program: readonly string[], input: string): Promise<StreamingProcess> => {
+    const { out, ...result } = this.written(program, input);
+    const lines = Readable.from(out.split("\n").slice(0, -1));
+    return { lines, ended: Promise.resolve(result), stop: () => undefined };
+  };
   readonly files = new Map<string, Buffer>();
   /** The user's replies to prompts, in order. */
   answers: string[] = [];
@@ -218,6 +226,10 @@ export class CliTestHarness {
       capture: async (program, args, input) => {
         this.programs.push([program, ...args]);
         return this.written([program, ...args], input);
+      },
+      start: (program, args, input) => {
+        this.programs.push([program, ...args]);
+        return this.startProcess([program, ...args], input);
       },
       save: async (path, content) => {
         if (this.files.has(path)) return false;

@@ -1,12 +1,21 @@
 /**
- * Computes the lengths of the values in a row event from its table map, without decoding them.
+ * Computes the lengths of the values in a row event from its table map, without decoding them. Pure.
  *
  * Source: MySQL internals, "Table_map_event" and "Rows_event", and binary logs of MySQL 9.7.4.
  */
-import { EVENT_HEADER_BYTES } from "../../../api/mysql/binlog";
+import { EVENT_HEADER_BYTES } from "./binlog";
 
-/** Returns the length in bytes of the value that starts at `at`. */
+/** Returns the length in bytes of the value that starts at `at`. It reads at most four bytes. */
 export type ColumnLengthReader = (row: Buffer, at: number) => number;
+
+export interface MappedColumn {
+  readonly type: number;
+  readonly readLength: ColumnLengthReader;
+}
+
+export const JSON_COLUMN_TYPE = 245;
+/** The hidden column of a multi-valued index. Its values are stored like JSON. */
+export const TYPED_ARRAY_COLUMN_TYPE = 20;
 
 const fixed =
   (bytes: number): ColumnLengthReader =>
@@ -54,7 +63,7 @@ const TYPES: readonly (readonly [name: string, type: number, ColumnType])[] = [
   ["DATETIME", 18, time(5)],
   ["TIME", 19, time(3)],
   ["VECTOR", 242, LARGE],
-  ["JSON", 245, LARGE],
+  ["JSON", JSON_COLUMN_TYPE, LARGE],
   [
     "DECIMAL",
     246,
@@ -75,23 +84,30 @@ const TYPES: readonly (readonly [name: string, type: number, ColumnType])[] = [
 ];
 const KINDS = new Map(TYPES.map(([, type, kind]) => [type, kind]));
 
+/** The metadata of an array is its element type and that type's metadata, which is longer for VARCHAR. */
+const ARRAY_ELEMENT_METADATA_BYTES: Readonly<Record<number, number>> = { 15: 3, 17: 1, 18: 1, 19: 1, 246: 2 };
+const typedArray = (elementType: number): ColumnType => ({
+  about: 1 + (ARRAY_ELEMENT_METADATA_BYTES[elementType] ?? 0),
+  createReader: () => lengthPrefixed(4),
+});
+
 /** Reads the one-byte and three-byte forms only, which are enough for the columns of any table. */
 export function readPackedInteger(bytes: Buffer, at: number): readonly [value: number, end: number] {
   const first = bytes.readUInt8(at);
   return first < 251 ? [first, at + 1] : [bytes.readUInt16LE(at + 1), at + 3];
 }
 
-/** `map` is a complete table map event. Returns undefined if a column has an unknown type. */
-export function parseTableMapColumns(map: Buffer): readonly ColumnLengthReader[] | undefined {
+/** `map` is a table map event with its header. Returns undefined if a column has an unknown type. */
+export function parseTableMapColumns(map: Buffer): readonly MappedColumn[] | undefined {
   // Skip the table ID and flags, then two names, each with a length byte and a terminating 0.
   const table = EVENT_HEADER_BYTES + 8 + map.readUInt8(EVENT_HEADER_BYTES + 8) + 2;
   const [count, types] = readPackedInteger(map, table + map.readUInt8(table) + 2);
   let [, at] = readPackedInteger(map, types + count);
-  const columns: ColumnLengthReader[] = [];
+  const columns: MappedColumn[] = [];
   for (const type of map.subarray(types, types + count)) {
-    const kind = KINDS.get(type);
+    const kind = type === TYPED_ARRAY_COLUMN_TYPE ? typedArray(map.readUInt8(at)) : KINDS.get(type);
     if (kind === undefined) return undefined;
-    columns.push(kind.createReader(map.readUInt8(at), map.readUInt8(at + 1)));
+    columns.push({ type, readLength: kind.createReader(map[at] ?? 0, map[at + 1] ?? 0) });
     at += kind.about;
   }
   return columns;

@@ -1,0 +1,165 @@
+/** Starts the search in as many pods as the requested period needs, and reports its progress and problems. */
+import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
+import { LABEL } from "../../../api/kinds/labels";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { formatQuantity } from "../../../api/kinds/quantity";
+import { formatGtidSet } from "../../../api/mysql/gtid";
+import type { FoundTransaction, SearchRequest, TransactionFilter } from "../../../api/wire/transactionSearch";
+import type { Pod } from "../../../lib/kube/objects";
+import { ProgressLine } from "../actions/progressLine";
+import type { CommandInvocation, StreamingProcess } from "../framework/command";
+import { CLI_EXIT_CODES, CliError, toCliError } from "../framework/errors";
+import { buildKubectlConnectionFlags, startKubectl } from "../framework/kubectl";
+import { CombinedCoverage } from "./coverage";
+import { mergeTransactions, RemoteSearch } from "./remoteSearch";
+import { findArchiveSource, listMemberSources, type SearchSource } from "./sources";
+
+/** Covers kubectl's connection and the listing of a large archive. */
+const START_LIMIT_MS = 120_000;
+
+type SearchCall = Pick<CommandInvocation, "world" | "common" | "connect">;
+
+export class ClusterSearch {
+  readonly coverage: CombinedCoverage;
+  /** Transactions of the requested period may have been left out because of an error. */
+  hasFailures = false;
+  private readonly processes: StreamingProcess[] = [];
+  private readonly searches: { readonly source: SearchSource; readonly search: RemoteSearch }[] = [];
+  private readonly progress: ProgressLine;
+  private readonly startedAtMs: number;
+  private isProgressShown = false;
+
+  constructor(
+    private readonly call: SearchCall,
+    private readonly cluster: MySQLCluster,
+    private readonly filter: TransactionFilter,
+  ) {
+    this.coverage = new CombinedCoverage(filter);
+    this.progress = new ProgressLine(call.world.err);
+    this.startedAtMs = call.world.nowMs();
+  }
+
+  /** The bytes of binary log that have been read. */
+  get bytes(): number {
+    return this.searches.reduce((sum, { search }) => sum + search.bytes, 0);
+  }
+
+  /**
+   * Yields the matching transactions, oldest first. The caller may print between them.
+   * @throws CliError if no pod can be searched, or if the user may not run commands in the pods
+   */
+  async *run(): AsyncGenerator<FoundTransaction> {
+    const { signal } = this.call.world;
+    const stop = (): void => this.processes.forEach((process) => process.stop());
+    signal.addEventListener("abort", stop);
+    try {
+      await this.startSources();
+      for await (const transaction of mergeTransactions(this.searches.map(({ search }) => search))) {
+        if (signal.aborted) return;
+        this.clearProgress();
+        yield transaction;
+      }
+    } finally {
+      signal.removeEventListener("abort", stop);
+      stop();
+      this.clearProgress();
+    }
+  }
+
+  private async startSources(): Promise<void> {
+    const { first, others } = listMemberSources(this.cluster);
+    for (const source of first) await this.start(source);
+    if (!this.coverage.isComplete()) await this.startArchive();
+    for (const source of others) if (!this.coverage.isComplete()) await this.start(source);
+    if (this.searches.length === 0)
+      throw new CliError(
+        `no pod of cluster ${this.cluster.metadata.name} could be searched; check the cluster with kubectl porpoise status`,
+      );
+    if (!first.some(({ role }) => role === "primary"))
+      this.warn("the cluster has no primary, so the newest transactions may be missing");
+  }
+
+  private async startArchive(): Promise<void> {
+    if (resolveArchiveSettings(this.cluster.spec) === undefined) return;
+    const { name, namespace } = this.cluster.metadata;
+    const labels = { [LABEL.cluster]: name, [LABEL.component]: "archive" };
+    const { api } = await this.call.connect();
+    const source = findArchiveSource(
+      await api.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels }),
+    );
+    if (source) return this.start(source);
+    this.hasFailures = true;
+    this.warn("cannot search the archive, because the archiver's pod is not running");
+  }
+
+  private async start(source: SearchSource): Promise<void> {
+    const { world } = this.call;
+    world.signal.throwIfAborted();
+    const request: SearchRequest = { filter: this.filter, skip: formatGtidSet(this.coverage.gtids) };
+    const args = [
+      "exec",
+      ...(await buildKubectlConnectionFlags(this.call)),
+      `--namespace=${this.cluster.metadata.namespace}`,
+      "--stdin",
+      source.pod,
+      `--container=${source.container}`,
+      "--",
+      ...source.command,
+    ];
+    this.showProgress(`Opening ${source.description}`);
+    const process = await startKubectl(world, args, `${JSON.stringify(request)}\n`);
+    this.processes.push(process);
+    const onError = (message: string): void => {
+      this.hasFailures = true;
+      this.warn(`in ${source.description}: ${message}`);
+    };
+    const search = new RemoteSearch(process, { onError, onProgress: () => this.showSearchProgress() });
+    let isLate = false;
+    const timer = setTimeout(() => {
+      isLate = true;
+      process.stop();
+    }, START_LIMIT_MS);
+    try {
+      this.coverage.add(source.role, await search.readCoverage());
+      this.searches.push({ source, search });
+    } catch (cause) {
+      process.stop();
+      const { message, exit } = toCliError(cause);
+      const reason = isLate ? `no answer within ${START_LIMIT_MS / 1_000} s` : message;
+      if (exit === CLI_EXIT_CODES.forbidden)
+        throw new CliError(`cannot search ${source.description}: ${reason}`, exit);
+      // The primary and the archive normally have everything that a replica has.
+      this.hasFailures ||= source.role !== "replica";
+      this.warn(`cannot search ${source.description}: ${reason}`);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  private showSearchProgress(): void {
+    const running = this.searches.filter(({ search }) => search.fraction > 0 && search.fraction < 1);
+    if (running.length === 0) return;
+    const shares = running.map(({ search }) => `${Math.floor(100 * search.fraction)}%`);
+    this.showProgress(
+      `Searching ${running.map(({ source }) => source.description).join(" and ")}`,
+      `${shares.join(" and ")}, ${formatQuantity(this.bytes)} read`,
+    );
+  }
+
+  private showProgress(step: string, detail?: string): void {
+    this.progress.show(step, this.call.world.nowMs() - this.startedAtMs, detail);
+    this.isProgressShown = true;
+  }
+
+  private clearProgress(): void {
+    if (this.isProgressShown) this.progress.clear();
+    this.isProgressShown = false;
+  }
+
+  private warn(message: string): void {
+    // Ctrl-C also ends kubectl, which is not a problem to report.
+    if (this.call.world.signal.aborted) return;
+    this.clearProgress();
+    this.progress.printLine(`warning: ${message}`);
+  }
+}

@@ -1,0 +1,106 @@
+/** Describes the statement of a query event: what it changes, and its text without secrets. Pure. */
+import { isUtf8 } from "node:buffer";
+import { EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
+import { findQueryTextOffset, readQueryDatabase } from "../../api/mysql/events";
+import { SqlTokenCursor, tokeniseSql, type SqlToken } from "../../api/mysql/sqlTokens";
+import { classifyStatement, type StatementTarget } from "../../api/mysql/statementTargets";
+import type { ChangeKind, TransactionChange } from "../../api/wire/transactionSearch";
+
+export interface LoggedStatement {
+  readonly changes: readonly TransactionChange[];
+  readonly text: string;
+}
+
+const MAX_TEXT_LENGTH = 1_000;
+const BEGIN = Buffer.from("BEGIN");
+
+/** `event` has no checksum, and may be cut short. Returns undefined for a transaction control statement. */
+export function describeQueryEvent(event: Buffer): LoggedStatement | undefined {
+  const bytes = event.subarray(findQueryTextOffset(event));
+  if (bytes.equals(BEGIN)) return undefined;
+  // The text is in the client's character set. Only its last character can have been cut.
+  const isUnicode = [0, 1, 2, 3].some(
+    (cut) => isUtf8(bytes.subarray(0, bytes.length - cut)) && (cut === 0 || bytes.length > MAX_TEXT_LENGTH),
+  );
+  const sql = bytes.toString(isUnicode ? "utf8" : "latin1");
+  const changes = listChanges(sql, readQueryDatabase(event));
+  return (
+    changes && { changes, text: redactStatement(sql, { isUnicode, hasAnsiQuotes: hasAnsiQuotes(event) }) }
+  );
+}
+
+const STATUS_VARIABLES_AT = EVENT_HEADER_BYTES + 13;
+const [FLAGS_CODE, SQL_MODE_CODE, ANSI_QUOTES] = [0, 1, 4];
+
+/** The status variables start with four bytes of flags and the SQL mode, each preceded by its code. */
+const hasAnsiQuotes = (event: Buffer): boolean =>
+  event[STATUS_VARIABLES_AT] === FLAGS_CODE &&
+  event[STATUS_VARIABLES_AT + 5] === SQL_MODE_CODE &&
+  ((event[STATUS_VARIABLES_AT + 6] ?? 0) & ANSI_QUOTES) !== 0;
+
+/** A session with binlog_format=STATEMENT logs these statements instead of their rows. */
+const ROW_VERBS: Readonly<Record<string, ChangeKind>> = {
+  INSERT: "insert",
+  REPLACE: "insert",
+  UPDATE: "update",
+  DELETE: "delete",
+};
+
+function listChanges(sql: string, defaultDatabase: string): TransactionChange[] | undefined {
+  const statement = classifyStatement(sql);
+  if (statement.kind === "transactionControl") return undefined;
+  const cursor = new SqlTokenCursor(sql);
+  const verb = cursor.take()?.text.toUpperCase() ?? "";
+  const kind = ROW_VERBS[verb] ?? "ddl";
+  if (!("items" in statement)) return [{ kind }];
+  const isTableOrDatabase = cursor.accept("TABLE", "TABLES", "DATABASE", "SCHEMA") !== undefined;
+  const getEffect = (index: number): TransactionChange["effect"] => {
+    if (!isTableOrDatabase) return undefined;
+    // A second target is the new name in a rename, unless a partition is exchanged with it.
+    if (index > 0) return /\bEXCHANGE\s+PARTITION\b/i.test(sql) ? undefined : "created";
+    return verb === "CREATE" ? "created" : verb === "DROP" ? "dropped" : undefined;
+  };
+  const toChange = (target: StatementTarget, index: number): TransactionChange => ({
+    kind,
+    database: target.db ?? defaultDatabase,
+    table: target.kind === "TABLE" ? target.name : target.table,
+    effect: getEffect(index),
+  });
+  return statement.items.flatMap(({ targets }) => targets.map(toChange));
+}
+
+interface StatementSyntax {
+  readonly isUnicode: boolean;
+  readonly hasAnsiQuotes: boolean;
+}
+
+/**
+ * Returns the statement on one line, without comments and without literals that could hold a secret. A
+ * password can be anywhere, for example in the body of a procedure or in a connection string, so the only
+ * strings that remain are the two parts of an account name.
+ */
+export function redactStatement(sql: string, syntax: StatementSyntax): string {
+  let text = "";
+  let previous: SqlToken | undefined;
+  for (const token of tokeniseSql(sql)) {
+    if (previous !== undefined && previous.end < token.start) text += " ";
+    const isAccountPart = sql[token.end] === "@" || sql[token.start - 1] === "@";
+    const isName = syntax.hasAnsiQuotes && token.text.startsWith('"');
+    const isLiteral = token.kind === "string" ? !isAccountPart && !isName : /^0[xb]/.test(token.text);
+    const isAmbiguous = hasAmbiguousEnd(token, syntax);
+    text += isLiteral || (isAmbiguous && token.kind === "string") ? "'***'" : token.text;
+    if (isAmbiguous || text.length > MAX_TEXT_LENGTH) return `${text.slice(0, MAX_TEXT_LENGTH)} …`;
+    previous = token;
+  }
+  return text;
+}
+
+/**
+ * If the server ended a token elsewhere, the following strings would be taken for keywords and be shown. That
+ * can happen with NO_BACKSLASH_ESCAPES, and in character sets such as GBK, where the second byte of a
+ * character can be a backslash or a backtick.
+ */
+function hasAmbiguousEnd({ kind, text }: SqlToken, { isUnicode }: StatementSyntax): boolean {
+  if (kind === "string") return /\\['"]/.test(text) || (!isUnicode && /[\u0080-\u00ff]\\/.test(text));
+  return !isUnicode && /[\u0080-\u00ff](`|$)/.test(text);
+}
