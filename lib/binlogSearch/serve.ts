@@ -1,5 +1,6 @@
 /** Runs the pod's side of `kubectl porpoise transactions` (api/wire/transactionSearch.ts). */
 import { once } from "node:events";
+import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { constants, setPriority } from "node:os";
 import { createInterface } from "node:readline";
@@ -86,6 +87,27 @@ async function lockPod(): Promise<void> {
   });
 }
 
+/** How much the process may grow after it has started. */
+const REQUIRED_MEMORY_BYTES = 64 * 2 ** 20;
+
+/** Parses cgroup v2's `memory.max` and `memory.stat`. The page cache counts as free, because it is reclaimed. */
+export function computeFreeMemoryBytes(max: string, stat: string): number {
+  const used = [...stat.matchAll(/^(?:anon|shmem) (\d+)$/gm)].reduce(
+    (sum, [, bytes]) => sum + Number(bytes),
+    0,
+  );
+  return /^\d+$/.test(max.trim()) ? Number(max) - used : Infinity;
+}
+
+/** The kernel kills every process of a container that runs out of memory, including mysqld. */
+async function assertFreeMemory(): Promise<void> {
+  const read = (name: string): Promise<string> => readFile(`/sys/fs/cgroup/${name}`, "utf8").catch(() => "");
+  if (computeFreeMemoryBytes(await read("memory.max"), await read("memory.stat")) < REQUIRED_MEMORY_BYTES)
+    throw new Error(
+      "the container has less than 64Mi of free memory, so a search could crash it; raise its memory limit",
+    );
+}
+
 /** Answers the request on standard input, and exits. It also exits as soon as the plugin disconnects. */
 export async function serveSearchRequest(
   open: (request: SearchRequest) => Promise<SearchableLogs>,
@@ -98,6 +120,7 @@ export async function serveSearchRequest(
     const request = JSON.parse(line) as SearchRequest;
     setPriority(constants.priority.PRIORITY_LOW);
     await lockPod();
+    await assertFreeMemory();
     await searchLogs(await open(request), request, writeMessages);
   } catch (error) {
     await writeMessages([{ type: "error", message: getErrorMessage(error) }]);

@@ -210,7 +210,8 @@ export class LoopbackInstance {
     await exited;
   }
 
-  private environment(): Record<string, string> {
+  /** The environment of the instance's container. */
+  environment(): Record<string, string> {
     const { directory, name } = this.cluster;
     const role: Record<string, string> = this.role === "witness" ? { [POD_ENV.role]: "witness" } : {};
     const encryption = { secretName: `${name}-keyring`, key: "key", binlog: true };

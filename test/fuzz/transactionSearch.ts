@@ -1,0 +1,35 @@
+/** Fuzzes the search of binary logs, and the redaction of statements. */
+import assert from "node:assert/strict";
+import type { FoundTransaction } from "../../api/wire/transactionSearch";
+import { searchBinlog } from "../../lib/binlogSearch/scanner";
+import { redactStatement } from "../../lib/binlogSearch/statements";
+import type { RandomNumberSource } from "../kit/random";
+import { readLoggedChangesBinlog } from "../samples/loggedChanges";
+import { mutateSampleBytes } from "./mutate";
+
+const SAMPLE = readLoggedChangesBinlog();
+
+/** Most inputs keep their length, so that the damage is reached inside an otherwise valid transaction. */
+export function corruptLoggedChanges(random: RandomNumberSource): Buffer {
+  if (random() < 0.3) return mutateSampleBytes([SAMPLE], random);
+  const below = (limit: number): number => Math.floor(random() * limit);
+  const corrupted = Buffer.from(SAMPLE);
+  for (let count = below(6); count >= 0; count -= 1) corrupted[below(corrupted.length)] = below(256);
+  return corrupted;
+}
+
+export async function listAllTransactions(chunks: AsyncIterable<Buffer>): Promise<FoundTransaction[]> {
+  const found: FoundTransaction[] = [];
+  const filter = { tables: [], kinds: [], minRows: 0 };
+  await searchBinlog(chunks, { filter, includesGtid: () => true, onMatch: (one) => void found.push(one) });
+  return found;
+}
+
+/** Puts the input into string literals, as a server would accept it with and without backslash escapes. */
+export function checkRedaction(input: Buffer): void {
+  const text = input.toString("latin1").replaceAll("'", "''");
+  for (const literal of [text, text.replaceAll("\\", "\\\\")]) {
+    const sql = `CREATE SERVER s OPTIONS (HOST '${literal}', PASSWORD 'hunter2${literal}hunter2')`;
+    assert.doesNotMatch(redactStatement(sql, { isUnicode: false, hasAnsiQuotes: false }), /hunter2/);
+  }
+}
