@@ -75,6 +75,7 @@ kubectl porpoise transactions shop --since="yesterday 23:00" --until="yesterday 
         output.printLines([...(count === 0 ? [TRANSACTION_HEADER] : []), formatTransactionLine(transaction)]);
       count += 1;
       last = transaction;
+      await world.out.drain?.();
     }
     if (world.signal.aborted) return;
 

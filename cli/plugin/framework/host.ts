@@ -2,6 +2,7 @@
  * The real terminal and processes. Modules that few commands need are loaded on demand, which halves the
  * plugin's startup time.
  */
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import type { CliOutputStream } from "./output";
@@ -10,6 +11,7 @@ import type { CliCommand, CliHost } from "./command";
 
 const wrapStream = (stream: NodeJS.WriteStream): CliOutputStream => ({
   write: (text) => void stream.write(text),
+  drain: async () => stream.writableNeedDrain && once(stream, "drain"),
   get isTerminal() {
     return stream.isTTY === true;
   },

@@ -6,6 +6,8 @@ import type { OutputFormat } from "./flags";
 /** Standard output or standard error, connected to a terminal or a pipe. */
 export interface CliOutputStream {
   write(text: string): void;
+  /** Resolves when a slow reader, such as a pager, has caught up. */
+  drain?(): Promise<unknown>;
   readonly isTerminal: boolean;
   /** The terminal's width. Undefined for a pipe. */
   readonly columns?: number;

@@ -54,7 +54,7 @@ export function captureProcessOutput(
   });
 }
 
-const STOP_GRACE_MS = 1_000;
+const STOP_GRACE_MS = 5_000;
 const MAX_ERROR_LENGTH = 4_000;
 
 /** @throws Error if the program cannot be started */

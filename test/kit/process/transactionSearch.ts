@@ -1,8 +1,8 @@
 /** Runs `kubectl porpoise transactions` against a loopback cluster, with local processes for `kubectl exec`. */
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
-import { POD_PATHS } from "../../../api/wire/paths";
+import { POD_ENV, POD_PATHS } from "../../../api/wire/paths";
 import { startStreamingProcess } from "../../../cli/plugin/framework/processes";
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 import { buildSampleCluster } from "../controller/fakes";
@@ -46,10 +46,12 @@ export function createSearchHarness(
     const environment = Object.entries(instance?.environment() ?? {}).map(
       ([name, value]) => `${name}=${value}`,
     );
+    // The pod's name identifies the lock of a search, which all processes on this machine share.
+    const pod = `${POD_ENV.pod}=${basename(cluster.directory)}-${instance?.name ?? "archive"}`;
     const args = program
       .slice(program.indexOf("--") + 2)
       .map((word) => word.replace(new RegExp(`^${POD_PATHS.bin}/`), join(CHECKOUT_ROOT, "dist/agent/")));
-    return startStreamingProcess("env", [...environment, POD_NODE_BINARY, ...args], input);
+    return startStreamingProcess("env", [...environment, pod, POD_NODE_BINARY, ...args], input);
   };
   return harness;
 }

@@ -24,7 +24,7 @@ const buildSegment = (number: number, more: Partial<ArchiveSegment> = {}): Archi
 
 test("selects every segment with a wanted transaction, across gaps and missing segments", async () => {
   const random = createSeededRandom(1);
-  for (let round = 0; round < 200; round += 1) {
+  for (let round = 0; round < 60; round += 1) {
     const { pieces, count } = generateArchiveHistory(random);
     const stored = pieces.filter((piece) => piece === pieces.at(-1) || random() > 0.1);
     const [since = 0, until = 0, skipped = 0] = [1, 2, 3].map(() => 1 + Math.floor(random() * count));

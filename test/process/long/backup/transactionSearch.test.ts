@@ -136,12 +136,9 @@ test("counts rows of 20 MB, also in a compressed transaction", async () => {
 });
 
 test("a pod runs one search at a time, and stops it when the plugin disconnects", async () => {
-  await primary.sql("CREATE DATABASE many");
   // The matches exceed the buffers of the pipe, so that the search cannot finish while nothing reads them.
-  const columns = Array.from({ length: 150 }, (_, at) => `1 c${at}`).join();
-  await runInOneSession(
-    Array.from({ length: 400 }, () => `CREATE OR REPLACE VIEW many.v AS SELECT ${columns}`),
-  );
+  const tables = Array.from({ length: 300 }, (_, at) => `${"d".repeat(60)}.${"t".repeat(60)}${at}`).join();
+  await runInOneSession(Array.from({ length: 20 }, () => `DROP TABLE IF EXISTS ${tables}`));
   user.programs.length = 0;
   await search(user, "--kind=delete");
   const start = async (): Promise<[StreamingProcess, unknown]> => {
