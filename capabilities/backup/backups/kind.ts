@@ -77,8 +77,8 @@ export const BACKUP_PERMISSIONS: readonly RbacPermission[] = [
 function trimBackup(object: MySQLBackup): MySQLBackup {
   const { apiVersion, kind, metadata, spec, status } = withoutThirdPartyMetadata(object) as MySQLBackup;
   const { phase, path, snapshot, sourceVolumeDeleted, startTime, endTime, conditions } = status ?? {};
-  const { type, base, size, source, location, store, version } = status ?? {};
-  const { dataTime, timelineStart, keptBecause } = status ?? {};
+  const { type, base, size, source, location, store, version, dataTime, timelineStart, keptBecause } =
+    status ?? {};
   const failure = (conditions ?? []).filter((one) => one.type === "Failed" && one.status === "True");
   const { cluster, clusterNamespace, expires, deletionPolicy, databases } = spec;
   const named = { cluster, ...(clusterNamespace !== undefined && { clusterNamespace }) };

@@ -1,12 +1,18 @@
 /** Follows a cluster's timelines, and decides when a new history needs a backup ahead of the schedule. Pure. */
-import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { coversAllDatabases, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { allowsNamespace } from "../../../api/kinds/allowedNamespaces";
-import { getCurrentHistory, isGuestBackup, isOfFormerHistory } from "../../../api/plan/recoverableBackups";
+import {
+  getCurrentHistory,
+  isBackupAvailable,
+  isGuestBackup,
+  isOfFormerHistory,
+} from "../../../api/plan/recoverableBackups";
 import type { ArchiveState } from "../../../api/wire/archiveState";
 import { isStopRequested } from "../../core/cluster/cluster";
 import type { ClusterStatus } from "../../core/run/status/facts";
+import { isBackupFinished } from "./status";
 
 /** Limits the backups of a cluster whose history changes again and again. */
 const MIN_INTERVAL_MS = 15 * 60_000;
@@ -41,31 +47,40 @@ export function findHistoryWithoutBackup(
   backups: readonly MySQLBackup[],
   now: Date,
 ): string | undefined {
-  const { metadata, spec, status } = schedule;
-  const { store, method = "clone", databases } = spec.template ?? {};
-  if (!cluster || !allowsNamespace(cluster, metadata.namespace) || databases !== undefined) return undefined;
+  const { metadata, spec } = schedule;
+  if (!cluster || !allowsNamespace(cluster, metadata.namespace) || !isServing(cluster)) return undefined;
   const current = getCurrentHistory(cluster);
-  if (!current || !isServing(cluster)) return undefined;
+  if (!current || spec.template?.databases !== undefined) return undefined;
   const history = [current.folder, ...(current.timelineStarts?.slice(-1) ?? [])].join("@");
   if (!mayBackUpNewHistory(schedule, history, now)) return undefined;
   const relevant = backups.filter(
     (one) => one.metadata.namespace === metadata.namespace || !isGuestBackup(one, cluster),
   );
-  const hasFormerHistory =
-    history !== cluster.status?.clusterId ||
-    (cluster.status.formerClusterIds ?? []).length > 0 ||
-    relevant.some((one) => isOfFormerHistory(one, cluster)) ||
-    Date.parse(status?.lastSuccess ?? "") < Date.parse(cluster.metadata.creationTimestamp ?? "");
+  const own = relevant.filter((one) => !isOfFormerHistory(one, cluster));
+  const isNew = own.length < relevant.length || hasFormerHistory(cluster, history, schedule);
+  return isNew && !own.some((one) => isLikeScheduled(one, schedule, cluster)) ? history : undefined;
+}
+
+/** Uses the evidence that remains if the former history has no MySQLBackup. */
+const hasFormerHistory = (
+  { metadata, status = {} }: MySQLCluster,
+  history: string,
+  schedule: MySQLBackupSchedule,
+): boolean =>
+  history !== status.clusterId ||
+  (status.formerClusterIds ?? []).length > 0 ||
+  Date.parse(schedule.status?.lastSuccess ?? "") < Date.parse(metadata.creationTimestamp ?? "");
+
+/** Whether the backup, which has succeeded or still may, can take the place of one by the schedule. */
+function isLikeScheduled(backup: MySQLBackup, schedule: MySQLBackupSchedule, cluster: MySQLCluster): boolean {
+  const { store, method = "clone" } = schedule.spec.template ?? {};
   const defaultStore = cluster.spec.backup?.stores?.[0]?.name;
-  const isEquivalent = (one: MySQLBackup): boolean =>
-    one.status?.phase !== "Failed" &&
-    (one.status?.phase !== "Succeeded" || one.status.path !== undefined) &&
-    one.metadata.deletionTimestamp === undefined &&
-    one.spec.databases === undefined &&
-    (one.spec.method ?? "clone") === method &&
-    (one.spec.store ?? defaultStore) === (store ?? defaultStore) &&
-    !isOfFormerHistory(one, cluster);
-  return hasFormerHistory && !relevant.some(isEquivalent) ? history : undefined;
+  return (
+    (isBackupAvailable(backup) || !isBackupFinished(backup)) &&
+    coversAllDatabases(backup) &&
+    (backup.spec.method ?? "clone") === method &&
+    (backup.spec.store ?? defaultStore) === (store ?? defaultStore)
+  );
 }
 
 const isServing = (cluster: MySQLCluster): boolean =>

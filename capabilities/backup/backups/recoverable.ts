@@ -7,7 +7,7 @@ import {
   type ConditionFinding,
 } from "../../core/run/status/facts";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { FinishedBackup, BackupHistorySummary } from "../../core/run/observedBackups";
+import type { FinishedBackup, BackupHistorySummary, ObservedArchiver } from "../../core/run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 
 const UNKNOWN: ConditionFinding = {
@@ -37,10 +37,12 @@ export function buildRecoverableCondition({
     const before = status?.conditions?.find(({ type }) => type === "Recoverable");
     return [{ ...(before ? (before as ConditionFinding) : UNKNOWN) }];
   }
-  // The archive's own finding explains a fork.
-  if (!summary.good && !summary.failed && observed.archive?.state?.gap?.fork) return [];
-  return [evaluateHistory(summary, metadata.name)];
+  return isExplainedByFork(summary, observed.archive) ? [] : [evaluateHistory(summary, metadata.name)];
 }
+
+/** A new timeline has no backup at first, which the archive's own finding reports together with the cause. */
+const isExplainedByFork = ({ good, failed }: BackupHistorySummary, archive?: ObservedArchiver): boolean =>
+  !good && !failed && archive?.state?.gap?.fork !== undefined;
 
 function evaluateHistory(
   { good: last, failed, former, tooNew, expectedSinceMs = 0 }: BackupHistorySummary,

@@ -305,7 +305,7 @@ async function resolveRoute(
   if ("waitsFor" in named) return named;
   const place = await resolveBackupStore(kube, named, namespace);
   if ("waitsFor" in place) return place;
-  const awaited = findDataSwapWait({ clusterId, ...(exchange && { exchange }) }, instances);
+  const awaited = findDataSwapWait({ clusterId, exchange }, instances);
   if (awaited !== undefined) return { waitsFor: awaited };
   const history = getCurrentHistory(cluster, clusterId) ?? { folder: clusterId };
   const criteria = { history, store: named, place: place.place, now };
