@@ -12,6 +12,8 @@ import { KubeError } from "../../../lib/kube/port";
 import { decideFinalBackupStep } from "./finalBackup";
 
 const SPEC = { backup: SAMPLE_BACKUP_STORES, deletion: { finalBackup: true, volumes: "delete" as const } };
+/** The wait for the archiver has its own tests (finalArchive.test.ts). */
+const WITHOUT_ARCHIVE = { ...SPEC, backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } };
 const REMEDY = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
 
 let w: BackupTestHarness;
@@ -67,6 +69,7 @@ test("a deleted cluster keeps serving during its final backup and reports how to
 });
 
 test("removes the cluster after the final backup succeeds, and keeps the backup restorable", async () => {
+  w.applySpec(WITHOUT_ARCHIVE);
   const name = await startFinalBackup();
   w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
   await w.run();
@@ -127,7 +130,7 @@ test.each<[string, string, MySQLBackup["spec"]]>([
 
 test("removes the cluster immediately when finalBackup is disabled", async () => {
   await startFinalBackup();
-  w.applySpec({ ...SPEC, deletion: { volumes: "delete" } });
+  w.applySpec({ ...WITHOUT_ARCHIVE, deletion: { volumes: "delete" } });
   await w.run();
   expect(w.listStatefulSetNames()).toEqual([]);
 });
@@ -165,8 +168,7 @@ test.each([
     const why = "unable to create new content in namespace retail because it is being terminated";
     throw new KubeError(403, `create ${kind}`, why);
   });
-  await w.run();
-  await w.run();
+  for (let count = 0; count < 3; count++) await w.run();
   expect(w.listStatefulSetNames()).toEqual([]);
   expect(warn.mock.calls.flat()).toContain(
     "skipping the final backup because the namespace is being deleted",

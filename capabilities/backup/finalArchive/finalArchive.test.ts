@@ -229,7 +229,7 @@ test("closes a paused cluster", async () => {
 
 test("starts the pods of a stopped cluster, closed to clients, before its volumes are deleted", async () => {
   w.applySpec({ ...SPEC, stopped: true });
-  closeMembers(453);
+  closeMembers(453, { generation: w.cluster().metadata.generation });
   await runFor(5);
   const listReplicas = () =>
     w.kube.all("StatefulSet").map((set) => (set as { spec?: { replicas: number } }).spec?.replicas);

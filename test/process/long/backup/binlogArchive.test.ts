@@ -228,7 +228,8 @@ describe("binary log archive of a three-instance cluster", () => {
       };
       const inBackup = await readExecutedGtids(unprivileged);
       const needed = archive.pieces.filter(({ gtids }) => !containsGtidSet(inBackup, parseGtidSet(gtids)));
-      const [first, middle] = [needed[0]!, needed.at(-2)!];
+      const [first, middle] = [needed.at(0), needed.at(-2)];
+      if (!first || !middle) throw new Error("fewer than two segments follow the backup");
       const getManifestName = ({ number }: ArchiveSegment) => `${formatSegmentNumber(number)}.json`;
       const oldest = archive.pieces.filter(({ number }) => number <= first.number);
       for (const [names, error] of [
