@@ -20,6 +20,7 @@ export async function renameDatabasesForStaging(
 ): Promise<DatabaseRestoreRecord> {
   await query(SWAP_SESSION_SETUP_SQL);
   await assertNoExternalForeignKeys(query, names);
+  await clearReadOnlyOption(query, names);
   await restoreEventStatuses(query);
   const list = await listStoredObjects(query, { names });
   const restored = { ...(await readSchemaObjects(query, { names }, list)), grants: [] };
@@ -33,4 +34,9 @@ export async function renameDatabasesForStaging(
   const { renames } = planTableRenames(await query(buildSwapTablesQuery(leaving, { names })), leaving, names);
   if (renames.length > 0) await query(`RENAME TABLE ${renames.join(", ")}`);
   return { names, restored };
+}
+
+/** A database may have been read-only at the recovery target, which would prevent its tables from moving. */
+export async function clearReadOnlyOption(query: SqlQueryFunction, names: readonly string[]): Promise<void> {
+  for (const name of names) await query(`ALTER DATABASE ${quoteSqlIdentifier(name)} READ ONLY = 0`);
 }

@@ -6,6 +6,7 @@ import type { TableSelection } from "../../../api/wire/restore";
 import { buildStagingDatabaseName } from "../../../api/wire/stagingDatabases";
 import type { SqlQueryFunction } from "./primary";
 import type { DatabaseRestoreRecord, RestoreScope } from "./record";
+import { clearReadOnlyOption } from "./renameForStaging";
 import {
   dropAttachedObjects,
   formatCharsetClause,
@@ -88,6 +89,7 @@ export async function renameTablesForStaging(
   const { tables, into } = selection;
   await query(SWAP_SESSION_SETUP_SQL);
   const source = buildTableScope({ tables });
+  await clearReadOnlyOption(query, source.names);
   const objects = await readSchemaObjects(query, source, await listStoredObjects(query, source));
   await dropAttachedObjects(query, objects.programs);
   const restored =

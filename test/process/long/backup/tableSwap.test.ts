@@ -105,7 +105,8 @@ async function stage(
   ...mistakes: readonly string[]
 ): Promise<Record<string, unknown>> {
   await dropDatabases(() => true);
-  await run("CREATE DATABASE porpoise", ...SCHEMA);
+  // A user may have protected the database after the mistake, but before the recovery target.
+  await run("CREATE DATABASE porpoise", ...SCHEMA, "ALTER DATABASE shop READ ONLY = 1");
   const record = await server.inOneSession((query) => renameTablesForStaging(query, ID, selection));
   await dropDatabases((name) => !name.startsWith("porpoise"));
   await run(...SCHEMA);
