@@ -56,6 +56,7 @@ import { mutateSampleBytes, mutateSampleJson } from "./mutate";
 import { checkRowPacket, DUMP_SECTION_CORPUS, listDumpSections, ROW_PACKET_CORPUS } from "./bulkLoad";
 import * as samples from "./corpus";
 import { checkDifferentialStreams, generateDifferentialSeed } from "./differentials";
+import { checkRedaction, corruptLoggedChanges, listAllTransactions } from "./transactionSearch";
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
 import { checkTableName, TABLE_NAME_CORPUS } from "./tableNames";
 import { checkReplicatedStatement, REPLICATED_STATEMENT_CORPUS } from "./replicatedStatements";
@@ -386,6 +387,12 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     read: (file) => assertChunkSizeIndependent((size) => listDumpSections(file, splitIntoChunks(file, size))),
   },
   { name: "row-packets", generateInput: createByteMutator(ROW_PACKET_CORPUS), read: checkRowPacket },
+  {
+    name: "transaction-search",
+    generateInput: corruptLoggedChanges,
+    read: (log) => assertChunkSizeIndependent((size) => listAllTransactions(splitIntoChunks(log, size))),
+  },
+  { name: "redaction", generateInput: createByteMutator(REPLICATED_STATEMENT_CORPUS), read: checkRedaction },
   { name: "tablespaces", generateInput: corruptTablespace, read: checkCorruptedTablespace },
   { name: "mysql-logs", generateInput: createByteMutator(samples.QUERY_LOG_CORPUS), read: checkQueryLogs },
 ];
