@@ -54,6 +54,29 @@ test("a namespace that is only allowed does not receive the source's logins", as
   expect(decodeSecretValue(app(), "password")).not.toBe("theirs");
 });
 
+test("a revoked replica cluster gets neither the new password nor a link when its namespace is listed again", async () => {
+  const approvals = [{ action: "replicate", cluster: "east/shop", approvedAt: "2026-01-01T00:00:00Z" }];
+  const replica = {
+    ...w.cluster(),
+    spec: { ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } },
+  };
+  w.kube.put({ ...replica, status: { ...replica.status, access: { approvals } } } as MySQLCluster);
+  await reconcileInPhase("follows", { allowedNamespaces: ["retail"] });
+  expect(decodeSecretValue(app(), "password")).toBe("theirs");
+  expect(w.kube.find("Secret retail/shop-link")).toBeDefined();
+
+  await reconcileInPhase("follows", {});
+  const data = { password: Buffer.from("changed").toString("base64") };
+  w.kube.put({ ...w.kube.find<Secret>("Secret east/shop-app")!, data } as Secret);
+  await reconcileInPhase("follows", { allowedNamespaces: ["*"] });
+  expect(decodeSecretValue(app(), "password")).toBe("theirs");
+  expect(w.kube.find("Secret retail/shop-link")).toBeUndefined();
+  expect(w.cluster().status?.replicaOf).toMatchObject({
+    state: "Stalled",
+    message: expect.stringMatching(/a new approval: east\/shop stopped listing namespace retail/),
+  });
+});
+
 test("a user-managed Secret is left unchanged, and the status reports the mismatch", async () => {
   w.kube.put({ ...app(), metadata: { ...app().metadata, labels: {} } });
   await reconcileInPhase("follows");

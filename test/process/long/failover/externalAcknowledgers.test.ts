@@ -229,6 +229,22 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
     expect(await receiverStatus()).toMatchObject({ running: "Yes", error: "" });
   });
 
+  test.runIf(performanceSchema === "ON")(
+    "keeps a member whose registration a replica with its server ID has replaced",
+    async () => {
+      const members = await listMemberConnections();
+      const [displaced = primary] = replicas();
+      const [row] = await displaced.sql("SELECT @@server_id id");
+      await external.run(["STOP REPLICA", `SET GLOBAL server_id=${Number(row?.["id"])}`]);
+      onTestFinished(async () => void (await external.run(["STOP REPLICA", "SET GLOBAL server_id=999"])));
+      await replicate(primary, "ON", MEMBER_LOGIN);
+      await expectReceiverToStop();
+      expect(await primary.sql("SHOW REPLICAS")).toHaveLength(1);
+      await waitUntilAccepted(connectClient({ ...MEMBER_LOGIN, semiSync: false }));
+      expect(await listMemberConnections()).toEqual(members);
+    },
+  );
+
   test("stops a replica with the members' account that was connected before its source became the primary", async () => {
     const successor = replicas().at(-1) ?? primary;
     await replicate(successor, "ON", MEMBER_LOGIN);
