@@ -56,12 +56,14 @@ async function archiveFromMember(
   // Without a segment there are no GTIDs to compare, and a successful round found nothing to store.
   if (isArchiving(state) && state?.gtids === undefined) return {};
   const missing = archived && formatGtidSet(subtractGtidSet(executed, archived));
-  const cause = trouble ?? state?.problem;
   return {
-    waitsFor: `the archiver to read the binary logs of ${source}${cause === undefined ? "" : ` (${cause})`}`,
+    waitsFor: describeArchiverWait(source, trouble ?? state?.problem),
     ...(missing && { missing }),
   };
 }
+
+const describeArchiverWait = (source: string, cause: string | undefined): string =>
+  `the archiver to read the binary logs of ${source}${cause === undefined ? "" : ` (${cause})`}`;
 
 async function readArchiverState({
   kube,
