@@ -49,7 +49,11 @@ interface MappedTable {
 export async function searchBinlog(source: AsyncIterable<Buffer>, search: BinlogSearch): Promise<void> {
   const chunks = source[Symbol.asyncIterator]();
   try {
-    await new BinlogScanner(search).scan(new ByteWindow(chunks));
+    const window = new ByteWindow(chunks);
+    if (!(await window.fill(BINLOG_MAGIC.length)) || !window.peek(BINLOG_MAGIC.length).equals(BINLOG_MAGIC))
+      throw new Error("the data is not a binary log");
+    window.at += BINLOG_MAGIC.length;
+    await new BinlogScanner(search).scan(window);
   } catch (cause) {
     throw cause instanceof RangeError ? new Error("a binary log event is malformed", { cause }) : cause;
   } finally {
@@ -71,9 +75,6 @@ class BinlogScanner {
   constructor(private readonly search: BinlogSearch) {}
 
   async scan(window: ByteWindow): Promise<void> {
-    if (!(await window.fill(BINLOG_MAGIC.length)) || !window.peek(BINLOG_MAGIC.length).equals(BINLOG_MAGIC))
-      throw new Error("the data is not a binary log");
-    window.at += BINLOG_MAGIC.length;
     while (window.has(EVENT_HEADER_BYTES) || (await window.fill(EVENT_HEADER_BYTES))) {
       const { offset } = window;
       const type = window.buffer[window.at + 4] ?? 0;

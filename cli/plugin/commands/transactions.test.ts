@@ -71,9 +71,9 @@ beforeEach(() => {
     role,
     ready: true,
   }));
-  const cluster = buildSampleCluster({ backup: { stores: [{ name: "local" }] } } as never);
+  const cluster = buildSampleCluster({ backup: { stores: [{ name: "local" }] } });
   user.api.put({ ...cluster, status: { primary: "shop-0", members } } as never);
-  user.api.put(ARCHIVER as never);
+  user.api.put(ARCHIVER);
   requests = {};
   outputs = {
     "shop-2-0": holding(5_000, 5_990),

@@ -25,7 +25,7 @@ import {
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../kit/process/cluster";
 import { buildMysqlProgramCommand } from "../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../kit/process/options";
-import { createSearchHarness } from "../../kit/process/transactionSearch";
+import { runTransactionsCommand } from "../../kit/process/transactionSearch";
 import { listProcessTree, readAnonymousMemory, readProcFile } from "./jobProfile";
 
 const MIB = 2 ** 20;
@@ -76,7 +76,7 @@ async function measureSearch(cluster: LoopbackCluster, member: LoopbackInstance,
   }, MEMORY_POLL_MS);
   const start = performance.now();
   const flags = ["--table=shop.orders", `--min-rows=${DELETED_ROWS}`, "-o", "json"];
-  const { out, err, code } = await createSearchHarness(cluster, member).runCommand("transactions", ...flags);
+  const { out, err, code } = await runTransactionsCommand({ cluster, primary: member }, ...flags);
   const seconds = (performance.now() - start) / 1_000;
   clearInterval(timer);
   if (code !== 0 || out.trim().split("\n").length !== matches)

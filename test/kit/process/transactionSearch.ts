@@ -1,57 +1,82 @@
 /** Runs `kubectl porpoise transactions` against a loopback cluster, with local processes for `kubectl exec`. */
 import { basename, join } from "node:path";
-import { LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_ENV, POD_PATHS } from "../../../api/wire/paths";
+import { transactionsCommand } from "../../../cli/plugin/commands/transactions";
+import type { CliHost, CliKubeClient, StreamingProcess } from "../../../cli/plugin/framework/command";
 import { startStreamingProcess } from "../../../cli/plugin/framework/processes";
+import { KUBECTL_PLUGIN_PROGRAM } from "../../../cli/plugin/framework/program";
+import { runCommandLine } from "../../../cli/plugin/framework/run";
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
-import { buildSampleCluster } from "../controller/fakes";
-import { CliTestHarness } from "../plugin/cliHarness";
+import type { PluginCommandResult } from "../plugin/program";
 import type { LoopbackCluster, LoopbackInstance } from "./cluster";
 import { POD_NODE_BINARY } from "./instance";
 
-/** @param archiverConfig the file with the archiver's configuration, if the cluster has an archive */
-export function createSearchHarness(
+export interface SearchedCluster {
+  readonly cluster: LoopbackCluster;
+  readonly primary: LoopbackInstance;
+  /** The file with the archiver's configuration, if the cluster has an archive. */
+  readonly archiverConfig?: string;
+}
+
+/** Runs a pod's command on this machine. Any pod that is not a member's is taken to be the archiver's. */
+export function startPodCommand(
   cluster: LoopbackCluster,
-  primary: LoopbackInstance,
-  archiverConfig?: string,
-): CliTestHarness {
-  const harness = new CliTestHarness();
-  harness.environment["TZ"] = "UTC";
-  harness.nowMs = Date.now() + 3_600_000;
+  pod: string,
+  [, ...args]: readonly string[],
+  input: string,
+): Promise<StreamingProcess> {
+  const instance = cluster.instances.find(({ name }) => resourceNames.pod(name) === pod);
+  // The pod's name identifies the lock of a search, and all clusters on this machine share those locks.
+  const environment = { ...instance?.environment(), [POD_ENV.pod]: `${basename(cluster.directory)}-${pod}` };
+  const words = [
+    ...Object.entries(environment).map(([name, value]) => `${name}=${value}`),
+    POD_NODE_BINARY,
+    ...args.map((word) => word.replace(new RegExp(`^${POD_PATHS.bin}/`), join(CHECKOUT_ROOT, "dist/agent/"))),
+  ];
+  return startStreamingProcess("env", words, input);
+}
+
+/** Has only the cluster and the archiver's pod. Benchmarks cannot load the fake API of the unit tests. */
+function createApi({ cluster, primary, archiverConfig }: SearchedCluster): CliKubeClient {
   const members = cluster.instances.map(({ name }) => ({
     name,
     role: name === primary.name ? "primary" : "replica",
     ready: true,
   }));
-  const stores = archiverConfig === undefined ? [] : [{ name: "local", volume: { size: "1Gi" } }];
-  harness.api.put({
-    ...buildSampleCluster({ backup: { stores } } as never),
-    status: { primary: primary.name, members },
-  } as never);
   const command = [`${POD_PATHS.bin}/node`, `${POD_PATHS.bin}/backup.js`, "archive", archiverConfig];
-  harness.api.put({
-    apiVersion: "v1",
-    kind: "Pod",
-    metadata: {
-      name: "shop-archive-1",
-      namespace: "retail",
-      labels: { [LABEL.cluster]: "shop", [LABEL.component]: "archive" },
-    },
+  const archiver = {
+    metadata: { name: "archiver" },
     spec: { containers: [{ name: "backup", command }] },
     status: { phase: "Running" },
-  } as never);
-  harness.startProcess = (program, input) => {
-    const instance = cluster.instances.find(({ name }) => program.includes(resourceNames.pod(name)));
-    const environment = Object.entries(instance?.environment() ?? {}).map(
-      ([name, value]) => `${name}=${value}`,
-    );
-    // The pod's name identifies the lock of a search, which all processes on this machine share.
-    const pod = `${POD_ENV.pod}=${basename(cluster.directory)}-${instance?.name ?? "archive"}`;
-    const args = program
-      .slice(program.indexOf("--") + 2)
-      .map((word) => word.replace(new RegExp(`^${POD_PATHS.bin}/`), join(CHECKOUT_ROOT, "dist/agent/")));
-    return startStreamingProcess("env", [...environment, pod, POD_NODE_BINARY, ...args], input);
   };
-  return harness;
+  const object = {
+    metadata: { name: cluster.name, namespace: "test" },
+    spec: { backup: { stores: archiverConfig === undefined ? [] : [{ name: "local" }] } },
+    status: { primary: primary.name, members },
+  };
+  return { get: async () => object, list: async () => [archiver] } as unknown as CliKubeClient;
+}
+
+export async function runTransactionsCommand(
+  searched: SearchedCluster,
+  ...flags: readonly string[]
+): Promise<PluginCommandResult> {
+  const texts = { out: "", err: "" };
+  const host: Partial<CliHost> = {
+    environment: { TZ: "UTC" },
+    out: { isTerminal: false, write: (text) => void (texts.out += text) },
+    err: { isTerminal: false, write: (text) => void (texts.err += text) },
+    nowMs: Date.now,
+    signal: new AbortController().signal,
+    connect: async () => ({ api: createApi(searched), namespace: "test", context: "", contexts: [] }),
+    start(_, words, input) {
+      const pod = words[words.indexOf("--stdin") + 1] ?? "";
+      return startPodCommand(searched.cluster, pod, words.slice(words.indexOf("--") + 1), input);
+    },
+    program: KUBECTL_PLUGIN_PROGRAM,
+    verbs: [transactionsCommand],
+  };
+  const code = await runCommandLine(["transactions", searched.cluster.name, ...flags], host as CliHost);
+  return { ...texts, code };
 }

@@ -11,7 +11,7 @@ const EVERYTHING = { tables: [], kinds: [], minRows: 0 };
 
 const toHistory = (segments: readonly ArchiveSegment[], reads = new Set<number>()): ArchiveHistory => ({
   numbers: segments.map(({ number }) => number),
-  readSegment: async (index) => (reads.add(index), segments[index] as ArchiveSegment),
+  readSegment: async (index) => (reads.add(index), segments[index]),
   scan: () => Promise.reject(new Error("the selection must not read data")),
 });
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { StreamingProcess } from "../../../../cli/plugin/framework/command";
-import type { CliTestHarness } from "../../../kit/plugin/cliHarness";
+import { listMemberSources } from "../../../../cli/plugin/transactions/sources";
 import { ArchiverProcess } from "../../../kit/process/archiveJob";
 import {
   LOOPBACK_PORTS,
@@ -15,7 +15,11 @@ import {
 } from "../../../kit/process/cluster";
 import { IS_TESTING_SHIPPED_SERIES } from "../../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { createSearchHarness } from "../../../kit/process/transactionSearch";
+import {
+  runTransactionsCommand,
+  startPodCommand,
+  type SearchedCluster,
+} from "../../../kit/process/transactionSearch";
 import { waitUntil } from "../../../kit/waits";
 import { LOGGED_CHANGES } from "../../../samples/loggedChanges";
 import { queryExecutedGtidText } from "../../checksums";
@@ -25,7 +29,7 @@ const LIMIT_MS = 120_000;
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
 let archiver: ArchiverProcess;
-let user: CliTestHarness;
+let archived: SearchedCluster;
 
 beforeAll(async () => {
   const encryptionKey = randomBytes(32).toString("hex");
@@ -45,7 +49,7 @@ beforeAll(async () => {
     key,
   });
   await archiver.waitForState("that it works", ({ problem }) => problem === undefined);
-  user = createSearchHarness(cluster, primary, join(cluster.directory, "archive/archive.json"));
+  archived = { cluster, primary, archiverConfig: join(cluster.directory, "archive/archive.json") };
 });
 afterAll(async () => {
   await archiver?.kill();
@@ -64,8 +68,8 @@ async function runInOneSession(statements: readonly string[]): Promise<void> {
 }
 
 /** Returns the last column of each line. */
-async function search(harness: CliTestHarness, ...flags: string[]): Promise<string[]> {
-  const { out, err, code } = await harness.runCommand("transactions", "shop", ...flags);
+async function search(searched: SearchedCluster, ...flags: string[]): Promise<string[]> {
+  const { out, err, code } = await runTransactionsCommand(searched, ...flags);
   expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining("warning") });
   return out
     .split("\n")
@@ -92,7 +96,7 @@ test("counts the rows of every column type and row format, and redacts DDL", asy
   const expected = LOGGED_CHANGES.flatMap(([, ...lines]) => lines).map((line) =>
     typeof line === "string" ? line : expect.stringMatching(line),
   );
-  const lines = await search(user, since);
+  const lines = await search(archived, since);
   expect(lines).toEqual(expected);
   expect(lines.join()).not.toContain("secret");
 });
@@ -106,8 +110,8 @@ test.runIf(IS_TESTING_SHIPPED_SERIES)(
       "SET gtid_next = 'AUTOMATIC:batch'",
       "INSERT INTO recent.vectors VALUES (1, TO_VECTOR('[1,2,3]')), (2, TO_VECTOR('[4]'))",
     ]);
-    const { out } = await user.runCommand(
-      "transactions",
+    const { out } = await runTransactionsCommand(
+      archived,
       "--table=recent.vectors",
       "--min-rows=1",
       "-o",
@@ -128,7 +132,7 @@ test("counts rows of 20 MB, also in a compressed transaction", async () => {
     insert(3),
     "DELETE FROM large.blobs",
   ]);
-  expect(await search(user, "--table=large.blobs", "--min-rows=2")).toEqual([
+  expect(await search(archived, "--table=large.blobs", "--min-rows=2")).toEqual([
     "insert large.blobs (2 rows)",
     "insert large.blobs (2 rows)",
     "delete large.blobs (4 rows)",
@@ -139,12 +143,10 @@ test("a pod runs one search at a time, and stops it when the plugin disconnects"
   // The matches exceed the buffers of the pipe, so that the search cannot finish while nothing reads them.
   const tables = Array.from({ length: 300 }, (_, at) => `${"d".repeat(60)}.${"t".repeat(60)}${at}`).join();
   await runInOneSession(Array.from({ length: 20 }, () => `DROP TABLE IF EXISTS ${tables}`));
-  user.programs.length = 0;
-  await search(user, "--kind=delete");
+  const [{ pod, command }] = listMemberSources({ status: { primary: primary.name } } as never).first;
   const start = async (): Promise<[StreamingProcess, unknown]> => {
     const request = { filter: { tables: [], kinds: [], minRows: 0 }, skip: "" };
-    const program = user.programs.find((words) => words.includes(`${primary.name}-0`)) ?? [];
-    const process = await user.startProcess(program, `${JSON.stringify(request)}\n`);
+    const process = await startPodCommand(cluster, pod, command, `${JSON.stringify(request)}\n`);
     return [process, JSON.parse(String((await process.lines[Symbol.asyncIterator]().next()).value))];
   };
   const [blocked, first] = await start();
@@ -173,16 +175,16 @@ test("lists each transaction once and in order from the archive, a replica and t
   await primary.sql(insert(4));
   const lines = [2, 3, 4].map((rows) => `insert shop.orders (${rows} rows)`);
   const flags = ["--table=shop.orders", "--kind=insert"];
-  expect(await search(user, ...flags)).toEqual(lines);
-  expect(await search(user, "--table=lab.types", "--kind=delete")).toEqual([
+  expect(await search(archived, ...flags)).toEqual(lines);
+  expect(await search(archived, "--table=lab.types", "--kind=delete")).toEqual([
     "delete lab.types (2 rows)",
     "delete lab.types (2 rows), update lab.docs",
   ]);
-  expect(await search(createSearchHarness(cluster, primary), ...flags)).toEqual(lines.slice(1));
+  expect(await search({ cluster, primary }, ...flags)).toEqual(lines.slice(1));
 
   const lost = archiver.pieces.find(({ gtids }) => gtids !== "");
   await rm(join(archiver.folder, lost?.data ?? ""));
-  const { out, err, code } = await user.runCommand("transactions", ...flags);
+  const { out, err, code } = await runTransactionsCommand(archived, ...flags);
   expect(err).toContain(`warning: in the archive: cannot read segment ${lost?.number}: `);
   expect([code, out.split("\n").length]).toEqual([1, 5]);
 });
