@@ -3,7 +3,7 @@
  * measures the search's memory at a tenth of the size and at the full size. It runs real processes without
  * Kubernetes, and writes out/transaction-search.json.
  *
- * MIB (1024) is the size of the binary logs, and ROUNDS (3) is the number of runs of each search.
+ * MIB (1024) is the size of the binary logs, and ROUNDS (2) is the number of runs of each search.
  */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
@@ -144,7 +144,7 @@ async function measure(cluster: LoopbackCluster, mib: number, rounds: number): P
 }
 
 async function main(): Promise<void> {
-  const [mib, rounds] = [readPositiveNumberFromEnv("MIB", 1_024), readPositiveNumberFromEnv("ROUNDS", 3)];
+  const [mib, rounds] = [readPositiveNumberFromEnv("MIB", 1_024), readPositiveNumberFromEnv("ROUNDS", 2)];
   const cluster = await LoopbackCluster.start({
     net: 152,
     template: true,
