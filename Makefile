@@ -136,6 +136,9 @@ test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults t
 test-model: $(DEPS) ## Apply generated changes, mistakes and reverts to simulated clusters ## SEQUENCES=2000 SEED=1
 	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 test/model/model.test.ts
 
+test-store-model: $(DEPS) ## Check retention, pruning and restores over simulated months against a model ## SEQUENCES=2000 SEED=1
+	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) PATH="$$PWD/node_modules/.bin:$$PATH" vitest run --project unit --reporter=dot --bail=5 test/storeModel
+
 test-model-sandbox: $(DEPS) ## Apply generated changes, mistakes and reverts to real pods, and verify every row ## STEPS=200 SEED=1 LANES=2; SHRINK=1 shortens a failing sequence
 	@STEPS=$(STEPS) SEED=$(SEED) LANES=$(LANES) SHRINK=$(SHRINK) $(TSX) test/model/sandbox/main.ts
 

@@ -27,7 +27,7 @@ export default defineConfig({
           include: [
             "{agent,api,capabilities,cli,lib,sandbox,scripts,webhooks,workloads}/**/*.test.ts",
             "test/*.test.ts",
-            "test/{bench,kit,model,plan,sim,sweep}/**/*.test.ts",
+            "test/{bench,kit,model,plan,sim,storeModel,sweep}/**/*.test.ts",
             "test/{faults,backupFaults,drills}/*.test.ts",
           ],
           testTimeout: TIMEOUT_MS.unit,

@@ -1217,7 +1217,7 @@ export interface MySQLClusterSpecBootstrapRestore {
   readonly backup?: string;
   /** Name of a store in backup.stores, for a backup that has no MySQLBackup object. */
   readonly store?: string;
-  /** Path of the backup in the store, as in the MySQLBackup's status.path. If a cluster ID is given instead, Porpoise selects the most suitable backup of that cluster. */
+  /** Path of the backup in the store, as in the MySQLBackup's status.path. If a cluster ID is given instead, Porpoise selects the most suitable backup of that cluster. If the store also has backups of a copy of that cluster, use <folder>/base to choose one history. */
   readonly path?: string;
   /** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. */
   readonly to?: MySQLClusterSpecBootstrapRestoreTo;
@@ -1864,7 +1864,7 @@ export interface MySQLClusterSpecDeletion {
   readonly protect?: boolean;
   /** Whether the data volumes and password Secrets are retained when the cluster is deleted. If they are, applying the same manifest again restores the cluster. Default: "retain". */
   readonly volumes?: "retain" | "delete";
-  /** If true, a backup is taken when the cluster is deleted. The cluster keeps serving until the backup succeeds. Default: false. */
+  /** If true, a backup is taken when the cluster is deleted. The cluster keeps serving until the backup succeeds. The deletion then also waits without a time limit until the last commits are archived. Default: false. */
   readonly finalBackup?: boolean;
 }
 
@@ -2169,6 +2169,10 @@ export interface MySQLClusterStatusBackup {
   readonly archived?: MySQLClusterStatusBackupArchived;
   /** Instances that have suspended binary log purging because the logs have not been archived yet. */
   readonly keepingLogs?: readonly string[];
+  /** Last archived times of the timelines that have ended, oldest first. The history of a backup that began between such a time and the next timeline's start is unknown, so that backup does not replace an earlier one. */
+  readonly timelineEnds?: readonly string[];
+  /** Start times of the archive's latest timelines after the first, oldest first. A backup that began before the last of these times does not contain the current data. */
+  readonly timelineStarts?: readonly string[];
   /** Set if the storage driver rejected a snapshot of a volume in use. Backups with method snapshot then fall back to clone. */
   readonly noSnapshots?: MySQLClusterStatusBackupNoSnapshots;
 }
@@ -2197,6 +2201,15 @@ export interface MySQLClusterStatusTls {
   readonly notAfter?: string;
 }
 
+export interface MySQLClusterStatusAccessApprovalsItemGrantsItem {
+  /** Namespace and name of the cluster that gives access to its data. */
+  readonly by: string;
+  /** When that cluster listed the namespace. Absent if it has always listed it, or the time is unknown. */
+  readonly listedSince?: string;
+  /** That cluster has stopped listing the namespace, so access to it needs a new approval. */
+  readonly revoked?: boolean;
+}
+
 export interface MySQLClusterStatusAccessApprovalsItem {
   /** What was approved. Replication is approved in both directions. */
   readonly action: "replicate" | "clone";
@@ -2204,11 +2217,19 @@ export interface MySQLClusterStatusAccessApprovalsItem {
   readonly cluster: string;
   /** The user who could edit both clusters. Absent if the relationship predates release 0.4.0. */
   readonly approvedBy?: string;
+  /** Time of the approval. Absent if it was given by release 0.4.0 or earlier. */
+  readonly approvedAt?: string;
+  /** ID of the other cluster when the approval was first used. Absent until then. */
+  readonly clusterId?: string;
+  /** The approval has ended, because an unrelated cluster has taken the other cluster's name. */
+  readonly replaced?: boolean;
+  /** Which of the two clusters have allowed the other's namespace under this approval. */
+  readonly grants?: readonly MySQLClusterStatusAccessApprovalsItemGrantsItem[];
 }
 
 /** Access to clusters in other namespaces. */
 export interface MySQLClusterStatusAccess {
-  /** Clusters that this cluster may replicate from or clone, as long as their allowedNamespaces lists this namespace. */
+  /** Clusters that this cluster was approved to replicate from or clone. An approval that has been used ends permanently when the source stops listing this namespace, or is replaced. */
   readonly approvals?: readonly MySQLClusterStatusAccessApprovalsItem[];
 }
 
@@ -2268,6 +2289,8 @@ export interface MySQLClusterStatus {
   readonly image?: string;
   /** UUID given to this cluster's data at creation. */
   readonly clusterId?: string;
+  /** Folder in each backup store that holds this cluster's backups and binary log archive. It is the cluster ID, with a suffix if the cluster is a copy of another. Absent if the cluster has no store. */
+  readonly backupFolder?: string;
   /** Previous cluster IDs. Recovery from quorum loss assigns a new ID. */
   readonly formerClusterIds?: readonly string[];
   /** State of the quorum. */

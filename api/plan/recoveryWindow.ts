@@ -104,7 +104,10 @@ export function computeRecoveryWindow(
     const covering = leading.filter((base) => backupEndedBy(base, since)).at(-1) ?? leading[0];
     if (covering === undefined) return [];
     const first = leading.find((base) => base === covering || durable.includes(base)) ?? covering;
-    return [{ to, needed: [first, covering] }];
+    // Retention may keep only a newer dump, to which no binary logs can be applied.
+    const later =
+      covering.isGuest || covering.isSnapshot ? leading.filter((base) => durable.includes(base)) : [];
+    return [{ to, needed: [first, covering, ...later] }];
   });
   const last = stretches.at(-1);
   // No new backup can close a gap in an earlier timeline.

@@ -88,6 +88,7 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   defineMakeStep("test-sim FROM=1", 90),
   defineMakeStep("test-mutants", 60),
   defineMakeStep("test-model", 90),
+  defineMakeStep("test-store-model", 60),
   defineMakeStep("test-faults N=42 SEED=7 MEMBERS=3,2+witness,5", 90),
   ...["async", "group", "writers"].map((topology) =>
     defineMakeStep(`test-faults SEED=7 TOPOLOGY=${topology}`, 60),

@@ -93,7 +93,7 @@ function listCurrentSegments({ model, store, production }: World) {
     ({ history, manifestKey, dataKey }) =>
       history.site === "production" &&
       history.clusterId === production.history?.clusterId &&
-      store.has(manifestKey) &&
+      store.has(manifestKey ?? "") &&
       store.has(dataKey),
   );
 }
@@ -273,10 +273,10 @@ const ACTIONS: Actions = {
   async loseObject(world, { what, position }) {
     const segment = pick(listCurrentSegments(world), position);
     if (!segment) return;
-    const key = what === "data" ? segment.dataKey : segment.manifestKey;
+    const key = what === "data" ? segment.dataKey : segment.manifestKey!;
     world.log(`the store loses ${key}`);
     world.store.objects.delete(key);
-    world.lostKeys.add(key);
+    world.lostKeys.set(key, world.nowMs);
     world.lastLossMs = world.nowMs;
     await passTime(world, STEP_MS);
   },

@@ -1,5 +1,5 @@
 /** Checks each automatic deletion against the model, and that a folder has one writer (rules 2 and 4). */
-import { DAY_MS, isCompleteAndDurable, type Backup, type History, type Presence } from "./model";
+import { DAY_MS, HOUR_MS, isCompleteAndDurable, type Backup, type History, type Presence } from "./model";
 import type { KeepPolicy } from "./steps";
 import { formatMoment, listBackupResources, type Site, type World } from "./world";
 
@@ -80,13 +80,16 @@ function checkRestorableTimes(world: World, site: Site, wasPresent: Presence, ac
   const { model, store, nowMs } = world;
   const { history: current, archiveKeepDays } = site;
   if (!current || archiveKeepDays === undefined) return;
+  // A hole may go unnoticed for an hour. Until then, only what would be deleted without it may be deleted.
+  const isJustLost: Presence = (key) => nowMs - (world.lostKeys.get(key) ?? -Infinity) <= HOUR_MS;
   const findLostTime = (
     history: History,
     times: readonly number[],
     isEligible?: (one: Backup) => boolean,
   ) => {
-    const wasRestorable = model.findRestorableTimes(history, wasPresent, isEligible);
-    const isRestorable = model.findRestorableTimes(history, store.has, isEligible);
+    const restorable = (isPresent: Presence) =>
+      model.findRestorableTimes(history, (key) => isPresent(key) || isJustLost(key), isEligible);
+    const [wasRestorable, isRestorable] = [restorable(wasPresent), restorable(store.has)];
     return times.find((timeMs) => wasRestorable(timeMs) && !isRestorable(timeMs));
   };
   const sinceMs = nowMs - archiveKeepDays * DAY_MS;

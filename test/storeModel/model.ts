@@ -51,7 +51,8 @@ export interface Backup {
 export interface Segment {
   readonly history: History;
   readonly transactions: readonly Transaction[];
-  readonly manifestKey: string;
+  /** Absent once another segment has been stored under the same number. */
+  manifestKey?: string;
   readonly dataKey: string;
 }
 
@@ -80,6 +81,11 @@ export class Model {
     transactions.push({ number: transactions.length + 1, row: ++this.rows, committedMs });
   }
 
+  recordSegment(segment: Segment): void {
+    for (const one of this.segments) if (one.manifestKey === segment.manifestKey) delete one.manifestKey;
+    this.segments.push(segment);
+  }
+
   findHistoryAt(site: SiteName, timeMs: number): History | undefined {
     return this.histories.find(
       (one) => one.site === site && one.startMs <= timeMs && timeMs < (one.endMs ?? Infinity),
@@ -94,7 +100,9 @@ export class Model {
   ): (timeMs: number) => boolean {
     const archived = new Set(
       this.segments
-        .filter((one) => one.history === history && isPresent(one.manifestKey) && isPresent(one.dataKey))
+        .filter(
+          (one) => one.history === history && isPresent(one.manifestKey ?? "") && isPresent(one.dataKey),
+        )
         .flatMap(({ transactions }) => transactions.map(({ number }) => number)),
     );
     const ranges = this.backups

@@ -16,6 +16,7 @@ import { ArchiveProgressCache } from "../../capabilities/backup/archive/progress
 import { buildArchiveConditions } from "../../capabilities/backup/archive/recoverable";
 import { createRequiredBackupCheck } from "../../capabilities/backup/archive/requiredBackups";
 import { buildArchiveStatus } from "../../capabilities/backup/archive/status";
+import { choosePathTime } from "../../capabilities/backup/backups/backupTimes";
 import { chooseBase } from "../../capabilities/backup/backups/chooseBase";
 import { findDeletionWait } from "../../capabilities/backup/backups/dependants";
 import { BackupHistoryCache } from "../../capabilities/backup/backups/historyCache";
@@ -33,7 +34,7 @@ import type { ClusterStatusContext } from "../../capabilities/core/run/status/fa
 import { CliError } from "../../cli/plugin/framework/errors";
 import { selectBaseBackup } from "../../cli/plugin/restore/backups";
 import { getErrorMessage } from "../../lib/errorMessage";
-import { toObjectRef } from "../../lib/kube/objects";
+import { toObjectRef, type KubeObject } from "../../lib/kube/objects";
 import {
   addSegmentToProgress,
   getLastArchivedTime,
@@ -139,7 +140,7 @@ export class Controller {
       },
       conditions: buildArchiveConditions(context),
     };
-    this.kube.put({ ...cluster, status } as MySQLCluster);
+    this.kube.put({ ...cluster, status } as KubeObject);
   }
 
   /** Runs the schedules, retention and expiry. */
@@ -153,7 +154,7 @@ export class Controller {
   startBackup(backup: MySQLBackup, cluster: MySQLCluster): MySQLBackup {
     const { metadata, spec } = backup;
     const [folder, now] = [getFolder(cluster), this.now()];
-    const path = buildBackupPath(folder, now, metadata.uid ?? "", spec.method);
+    const path = buildBackupPath(folder, choosePathTime(backup, now), metadata.uid ?? "", spec.method);
     const snapshot = spec.method === "snapshot" ? metadata.name : undefined;
     const details = { path, location: `s3://backups/${path}`, store: STORE, source: "shop-0", snapshot };
     const status = buildStartedBackupStatus(backup, details, now);

@@ -63,7 +63,7 @@ async function runArchiver(world: World, site: Site): Promise<void> {
       nowMs: () => world.nowMs,
       podNowMs: () => world.nowMs + site.skewMs.archiver,
       answerPruneRequest: (request) => site.controller.answerPruneRequest(request),
-      recordSegment: (segment) => world.model.segments.push(segment),
+      recordSegment: (segment) => world.model.recordSegment(segment),
     });
     await site.archiver.runRound(history);
     checkStoreChanges(world, "the archiver");

@@ -72,8 +72,8 @@ export class World {
   readonly sites = new Map<SiteName, Site>();
   /** The site that first wrote to each folder. */
   readonly writers = new Map<string, SiteName>();
-  /** The objects that the store has lost. */
-  readonly lostKeys = new Set<string>();
+  /** The objects that the store has lost, and when. */
+  readonly lostKeys = new Map<string, number>();
   lastLossMs = -Infinity;
   restore: RunningRestore | undefined;
   readonly tally = createTally();

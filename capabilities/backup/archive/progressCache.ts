@@ -6,7 +6,7 @@ import { MAX_CLOCK_SKEW_MS } from "../../../api/plan/recoverable";
 import { BACKUP_POLL_INTERVAL_MS, type ArchiveState } from "../../../api/wire/archiveState";
 import type { ClusterStatus } from "../../core/run/status/facts";
 import type { ObservedArchiver } from "../../core/run/observedBackups";
-import { computeArchiveLagLimitMs, getArchivedUntilMs } from "./lag";
+import { computeArchiveLagLimitMs, getArchivedUntilMs, isArchiveBehind } from "./lag";
 import { getStateIfRecoveryWindowKnown } from "./state";
 
 /** Allows for a slow store, and for the clocks of the archiver and the controller to differ. */
@@ -23,6 +23,8 @@ interface ArchiveProgress {
   readonly reachedMs?: number;
   /** The archiver's latest state that lists the backups on which the archive depends. */
   readonly report?: ArchiveState;
+  /** The archiver is failing or behind, so the history may have forked without its knowledge. */
+  readonly isStalled: boolean;
 }
 
 export interface ArchiveMetrics {
@@ -40,6 +42,9 @@ function selectReport(state?: ArchiveState, previous?: ArchiveState, now?: Date)
   if (state?.needs === undefined) return previous;
   return now && Date.parse(state.at) > now.getTime() + MAX_CLOCK_SKEW_MS ? undefined : state;
 }
+
+const isArchiverStalled = (archive: ObservedArchiver, before: ClusterStatus["backup"], now?: Date): boolean =>
+  archive.state?.problem !== undefined || (now !== undefined && isArchiveBehind(archive, before, now));
 
 export class ArchiveProgressCache {
   private readonly entries = new Map<string, ArchiveProgress>();
@@ -66,6 +71,7 @@ export class ArchiveProgressCache {
       ...(to !== undefined && { toMs: Date.parse(to) }),
       ...(!archive.rests && { reachedMs }),
       ...(report && { report }),
+      isStalled: isArchiverStalled(archive, before, now),
     });
   }
 
@@ -74,9 +80,11 @@ export class ArchiveProgressCache {
    * reported yet, or is waiting for a base backup and may not have discovered this one.
    */
   needsBackup(cluster: string, path: string, endedMs: number): boolean | undefined {
-    const report = this.entries.get(cluster)?.report;
+    const { report, isStalled } = this.entries.get(cluster) ?? {};
     if (!report?.needs) return undefined;
     const isWaitingForBase = report.needs.length === 0 || report.gap !== undefined;
+    // Only a window that reaches the archive's end tells retention which backups precede an unnoticed fork.
+    if (isWaitingForBase && isStalled) return undefined;
     if (isWaitingForBase && endedMs > Date.parse(report.at) - BACKUP_DISCOVERY_MS) return undefined;
     return report.needs.includes(path);
   }

@@ -36,6 +36,12 @@ test.each([
   ["keeps a first backup that the archiver has not discovered", { needs: [] }, "10:00:59", true],
   ["keeps an undiscovered backup that may close a gap", { needs: ["older"], gap }, "10:00:59", true],
   ["releases a backup that the archiver has had time to discover", { needs: [] }, "10:02:00", false],
+  [
+    "keeps a backup while an archiver without a window is failing",
+    { needs: [], problem: "no primary" },
+    "10:02:00",
+    true,
+  ],
   ["releases a new backup if an older one covers the window", { needs: ["older"] }, "10:00:01", false],
 ])("%s", (_title, state, reportTime, expected) => {
   const at = `2026-12-01T${reportTime}Z`;

@@ -23,3 +23,9 @@ export function decideBackupTimes(
   // A snapshot has no dataAt, because it is requested as the backup starts.
   return { startTime, dataTime: format(chooseTime([dataAt, startTime], endMs)), endTime: format(endMs) };
 }
+
+/** Returns the time in a backup's path. A clock that is behind must not make it look older than its request. */
+export function choosePathTime({ metadata }: MySQLBackup, now: Date): Date {
+  const created = new Date(metadata.creationTimestamp ?? now);
+  return created.getTime() > now.getTime() + MAX_CLOCK_SKEW_MS ? created : now;
+}

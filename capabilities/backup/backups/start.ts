@@ -30,6 +30,7 @@ import { buildBackupPodOptions } from "../jobs/placement";
 import { ensureJob, describeJobRejection } from "../jobs/launch";
 import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
 import { findClusterBackupStore } from "../jobs/restoreSource";
+import { choosePathTime } from "./backupTimes";
 import { chooseBase, type BaseChoice } from "./chooseBase";
 import { listSiblingBackups } from "./dependants";
 import { findDataSwapWait } from "./dataSwap";
@@ -325,7 +326,12 @@ function choosePath(backup: MySQLBackup, { cluster, clusterId, now }: ReconcileC
   const { path = "" } = backup.status ?? {};
   const folder = getBackupFolder(cluster, clusterId);
   if (getPathFolder(path) === folder) return path;
-  return buildBackupPath(folder, now, backup.metadata.uid ?? "", getEffectiveBackupMethod(backup));
+  return buildBackupPath(
+    folder,
+    choosePathTime(backup, now),
+    backup.metadata.uid ?? "",
+    getEffectiveBackupMethod(backup),
+  );
 }
 
 const COMMANDS = { clone: "backup", dump: "dump", snapshot: "snapshot" } as const;

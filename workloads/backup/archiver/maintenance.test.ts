@@ -118,6 +118,12 @@ describe.each([
     expect(archive.firstStored).toBe(13);
   });
 
+  test("requires a newer physical backup although one of them covers the window", async () => {
+    const newer = archive.backUp(20);
+    archive.archiveUntil(22);
+    expect((await archive.maintain()).needs).toContain(newer);
+  });
+
   test("keeps them even if a part of that backup is missing", async () => {
     archive.archiveUntil(22);
     await archive.store.delete([`${physical}/data.0000.tar.zst`]);

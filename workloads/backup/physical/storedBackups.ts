@@ -1,4 +1,5 @@
 /** Finds, reads and deletes backups in a store. */
+import { MAX_CLOCK_SKEW_MS } from "../../../api/plan/recoverable";
 import type { BackupManifest } from "../../../api/wire/backups";
 import {
   extractBackupPaths,
@@ -59,7 +60,27 @@ export async function listBaseBackupPaths(
   const objects = await Promise.all(
     BASE_BACKUP_FOLDERS.map((kind) => listStoreObjects(store, joinObjectKey(folder, kind))),
   );
-  return sortBackupPathsByAge(extractBackupPaths(objects.flat().map(({ key }) => key)));
+  return extractPathsByAge(objects.flat());
+}
+
+/**
+ * The controller's clock names a backup. If that clock was ahead, the backup would pass for the newest until that
+ * date, so a name that is later than the upload of the manifest gives way to the time of the upload.
+ */
+function extractPathsByAge(objects: readonly StoredObject[]): string[] {
+  const uploadTimes = new Map(objects.map(({ key, storedAt }) => [key, storedAt.getTime()]));
+  const formatTime = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, "");
+  const getTime = (path: string): string => {
+    const [, named = ""] = /\/(\d{8}T\d{6}Z)-[^/]*$/.exec(path) ?? [];
+    const uploadedMs = uploadTimes.get(joinObjectKey(path, BACKUP_MANIFEST_FILE)) ?? 0;
+    return uploadedMs > 0 && named > formatTime(uploadedMs + MAX_CLOCK_SKEW_MS)
+      ? formatTime(uploadedMs)
+      : named;
+  };
+  return sortBackupPathsByAge(extractBackupPaths([...uploadTimes.keys()]))
+    .map((path) => ({ path, time: getTime(path) }))
+    .sort((a, b) => Number(a.time > b.time) - Number(a.time < b.time))
+    .map(({ path }) => path);
 }
 
 /** @throws Error if the folder has no physical backup */
@@ -68,10 +89,7 @@ export async function findLatestPhysicalBackup(
   folder: string,
 ): Promise<StoredPhysicalBackup> {
   // Lists only the `base` folder, because the archive next to it has thousands of objects.
-  const paths = extractBackupPaths(
-    (await listStoreObjects(store, joinObjectKey(folder, "base"))).map(({ key }) => key),
-  );
-  const newest = paths.at(-1); // Names start with a timestamp.
+  const newest = extractPathsByAge(await listStoreObjects(store, joinObjectKey(folder, "base"))).at(-1);
   const manifest = newest === undefined ? undefined : await readBackupManifest(store, newest);
   if (newest === undefined || manifest === undefined)
     throw new Error(`the store has no backup of cluster ${folder}`);
