@@ -5,7 +5,7 @@ import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
 import type { ArchiveProgressCache } from "./progressCache";
 import { buildArchiveEvents } from "./events";
 import { reconcileArchive } from "./reconcile";
-import { archiveLastCommits } from "../finalArchive/reconcile";
+import { archiveLastCommits } from "./finalArchive";
 import { BACKUP_POD_PERMISSIONS } from "../jobs/permissions";
 import { buildArchiveConditions } from "./recoverable";
 import { buildArchiveStatus } from "./status";

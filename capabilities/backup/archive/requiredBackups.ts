@@ -20,6 +20,10 @@ type ClusterLookup = (key: string) => MySQLCluster | null | undefined;
  */
 const FORMER_FOLDER_GRACE_MS = 7 * 86_400_000;
 
+/** A successor with the same name may be restoring one of the backups. */
+const isRestoring = (cluster: MySQLCluster | null): boolean =>
+  cluster?.spec.bootstrap?.restore !== undefined && !hasEverHadPrimary(cluster);
+
 /**
  * Returns a check for whether the archive needs a backup. While that is unknown every backup is kept, because
  * deletion is irreversible. `now` only measures the grace period, so it should be a monotonic clock.
@@ -30,23 +34,22 @@ export function createRequiredBackupCheck(
   now: () => Date,
 ) {
   const unusedSinceMs = new Map<string, number>();
+  const isInGracePeriod = (folderKey: string): boolean => {
+    const sinceMs = unusedSinceMs.get(folderKey) ?? now().getTime();
+    unusedSinceMs.set(folderKey, sinceMs);
+    return now().getTime() - sinceMs < FORMER_FOLDER_GRACE_MS;
+  };
   return (backup: MySQLBackup): boolean => {
     if (backup.status?.phase !== "Succeeded") return false;
     const { path = "", endTime = "" } = backup.status;
     const key = getRecordClusterKey(backup);
     const cluster = clusterOf(key);
-    if (cluster === undefined) return true;
+    if (cluster === undefined || isRestoring(cluster)) return true;
     const current = cluster && getCurrentHistory(cluster);
     if (current === undefined) return true;
-    // A successor with the same name may be restoring this backup.
-    if (cluster?.spec.bootstrap?.restore && !hasEverHadPrimary(cluster)) return true;
     const folder = getPathFolder(path);
     const folderKey = `${key}/${folder}`;
-    if (cluster === null || current?.folder !== folder) {
-      const sinceMs = unusedSinceMs.get(folderKey) ?? now().getTime();
-      unusedSinceMs.set(folderKey, sinceMs);
-      return now().getTime() - sinceMs < FORMER_FOLDER_GRACE_MS;
-    }
+    if (cluster === null || current?.folder !== folder) return isInGracePeriod(folderKey);
     unusedSinceMs.delete(folderKey);
     if (resolveArchiveSettings(cluster.spec) === undefined) return false;
     return book.needsBackup(key, path, Date.parse(endTime)) ?? true;

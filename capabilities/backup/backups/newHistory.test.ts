@@ -38,7 +38,7 @@ test.each<[string, MySQLCluster, MySQLBackup[], string | undefined, Partial<MySQ
   ["no stopped cluster", cluster("new", {}, { stopped: true }), [OLD], undefined],
   ["nothing while suspended", cluster("new"), [OLD], undefined, { suspend: true }],
   ["nothing with partial dumps", cluster("new"), [OLD], undefined, { template: { databases: ["app"] } }],
-])("ahead of its next run, a schedule backs up %s", (_, target, backups, history, spec = {}) =>
+])("ahead of its next run, a schedule backs up %s", (_, ...[target, backups, history, spec = {}]) =>
   expect(findHistoryWithoutBackup(buildIdleSchedule(spec), target, backups, now)).toBe(history),
 );
 

@@ -32,16 +32,21 @@ export function chooseBackupFolder(
     : { folder };
 }
 
+/** Only one MySQLCluster at a time can use this Secret, so a cluster that is re-created in place inherits it. */
+const readInheritedFolder = (
+  secret: NonNullable<BackupFolderEvidence["systemSecret"]>["metadata"] | undefined,
+  clusterId: string,
+): string | undefined =>
+  secret?.annotations?.[ANNOTATION.clusterId] === clusterId
+    ? readOwnBackupFolder(secret, clusterId)
+    : undefined;
+
 function findOwnFolder(
   { metadata, status = {} }: Pick<MySQLCluster, "metadata" | "status">,
   { clusterId, formerClusterIds, systemSecret }: BackupFolderEvidence,
 ): string | undefined {
   const secret = systemSecret?.metadata;
-  // Only one MySQLCluster at a time can use this Secret, so a cluster that is re-created in place inherits it.
-  const inherited =
-    secret?.annotations?.[ANNOTATION.clusterId] === clusterId
-      ? readOwnBackupFolder(secret, clusterId)
-      : undefined;
+  const inherited = readInheritedFolder(secret, clusterId);
   const { clusterId: lastId, backupFolder: lastFolder = lastId } = status;
   const isSameCluster =
     lastId === undefined ||

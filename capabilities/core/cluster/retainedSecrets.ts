@@ -48,7 +48,7 @@ export function diffSecretOwners(
  * assumed to hold data.
  */
 export function diffIdentityAnnotations(
-  { metadata: { annotations = {}, uid } }: KubeObject,
+  { metadata }: KubeObject,
   {
     cluster,
     clusterId,
@@ -63,22 +63,37 @@ export function diffIdentityAnnotations(
   },
   final: boolean,
 ): Annotations | undefined {
+  const { annotations = {} } = metadata;
   const former = formerClusterIds.join(",");
   const knowsFormer = (annotations[ANNOTATION.formerClusterIds] ?? "") === former;
   const isSame = annotations[ANNOTATION.clusterId] === clusterId;
   const recorded = isSame ? annotations[ANNOTATION.initialised] : undefined;
-  const value = initialised || recorded === "true" ? "true" : final ? "false" : (recorded ?? null);
+  const value = chooseInitialisedValue(initialised, recorded, final);
   const stored = annotations[ANNOTATION.initialised] ?? null;
-  const writer =
-    cluster && uid !== undefined ? formatBackupWriter(uid, getBackupFolder(cluster, clusterId)) : undefined;
-  const knowsWriter = writer === undefined || annotations[ANNOTATION.backupWriter] === writer;
-  if (isSame && stored === value && knowsFormer && knowsWriter) return undefined;
+  const writer = diffBackupWriter(metadata, cluster, clusterId);
+  if (isSame && stored === value && knowsFormer && !writer) return undefined;
   return {
     [ANNOTATION.clusterId]: clusterId,
     [ANNOTATION.initialised]: value,
     ...(!knowsFormer && { [ANNOTATION.formerClusterIds]: former }),
-    ...(!knowsWriter && { [ANNOTATION.backupWriter]: writer }),
+    ...writer,
   };
+}
+
+const chooseInitialisedValue = (
+  initialised: boolean,
+  recorded: string | undefined,
+  final: boolean,
+): string | null => (initialised || recorded === "true" ? "true" : final ? "false" : (recorded ?? null));
+
+function diffBackupWriter(
+  { annotations = {}, uid }: KubeObject["metadata"],
+  cluster: Pick<DefaultedCluster, "metadata"> | undefined,
+  clusterId: string,
+): Annotations | undefined {
+  if (cluster === undefined || uid === undefined) return undefined;
+  const writer = formatBackupWriter(uid, getBackupFolder(cluster, clusterId));
+  return annotations[ANNOTATION.backupWriter] === writer ? undefined : { [ANNOTATION.backupWriter]: writer };
 }
 
 /** Parses a comma-separated annotation. */

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
-import { inspectClosedCluster } from "../../../../capabilities/backup/finalArchive/closedCluster";
+import { inspectClosedCluster } from "../../../../capabilities/backup/archive/closedCluster";
 import { toDefaultedCluster } from "../../../../capabilities/core/cluster/cluster";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { buildSampleCluster } from "../../../kit/controller/fakes";

@@ -16,9 +16,9 @@ import type { Pod } from "../../../lib/kube/objects";
 import type { FinalArchiveProgress } from "../../core/cluster/finalArchive";
 import type { ReconcileContext } from "../../core/run/context";
 import type { ObservedClusterState } from "../../core/run/observed";
-import { ARCHIVER_COMPONENT } from "../archive/deployment";
-import { ensureArchiver } from "../archive/pod";
-import { isArchiving, parseArchiverState } from "../archive/state";
+import { ARCHIVER_COMPONENT } from "./deployment";
+import { ensureArchiver } from "./pod";
+import { isArchiving, parseArchiverState } from "./state";
 import { inspectClosedCluster } from "./closedCluster";
 
 /** The end of a backlog that fills several segments waits for one interval. */
