@@ -7,7 +7,7 @@ import {
   type GtidSet,
 } from "../../../api/mysql/gtid";
 import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
-import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
+import { getHighestTerm, reportsPrimaryRole } from "../../core/cluster/members/leadership";
 import type { ReconcileContext } from "../../core/run/context";
 
 export interface ClosedCluster {
@@ -45,7 +45,7 @@ export function inspectClosedCluster(
   const open = voters.find(isOpen);
   if (open) return { executed: EMPTY_GTID_SET, waitsFor: `${open.name} to close to clients` };
   // The status is no longer updated, so it names the last primary unless there was an election since.
-  const isStatusCurrent = voters.every(({ member }) => (member?.term ?? 0) <= (status?.term ?? 0));
+  const isStatusCurrent = getHighestTerm(voters.flatMap(({ member }) => member ?? [])) <= (status?.term ?? 0);
   const lastPrimary = isStatusCurrent ? voters.find(({ name }) => name === status?.primary) : undefined;
   const readable = voters.filter(isReadable);
   const source =
