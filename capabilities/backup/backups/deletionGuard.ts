@@ -47,10 +47,10 @@ export class BackupDeletionGuard {
     const isLast = (backup: MySQLBackup): boolean => this.reasons.has(formatQualifiedName(backup));
     this.lastBackups = backups.filter(isLast);
     // Checking every backup also starts the grace period of a history as soon as it ends.
-    const spare = backups.filter(
+    const dispensable = backups.filter(
       (one) => one.status?.phase === "Succeeded" && isNeeded?.(one) !== true && !isLast(one),
     );
-    this.dispensable = new Set(spare.map(formatQualifiedName));
+    this.dispensable = new Set(dispensable.map(formatQualifiedName));
   }
 
   /** Whether the backup stays regardless of `keep` and `expires`. Makes no request. */

@@ -50,7 +50,7 @@ describe.each([
     add("real", 2);
   });
 
-  test("spares a deleted cluster's backups for seven days, and its last one for good", async () => {
+  test("keeps a deleted cluster's backups for seven days, and its last one indefinitely", async () => {
     put(buildServingCluster("empty"));
     add("successor", 3, { folder: "empty" });
     expect(await sweepAfterDays()).toEqual(["older", "real", "successor"]);

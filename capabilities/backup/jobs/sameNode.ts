@@ -22,7 +22,7 @@ export const buildStoreClaimLabel = ({ oneNode }: ResolvedBackupStore): Record<s
   oneNode === undefined ? {} : { [LABEL.claim]: toLabelValue(oneNode) };
 
 /**
- * The first pod binds a node-local volume to its node for good, and an in-place restore must mount that volume
+ * The first pod permanently binds a node-local volume to its node, and an in-place restore must mount that volume
  * together with a member's. A user who places the backup pods has chosen other nodes. A pod that belongs to no
  * cluster, such as a store's health check, prefers the members of any.
  */

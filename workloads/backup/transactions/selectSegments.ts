@@ -7,10 +7,10 @@ import {
   unionGtidSets,
   type GtidSet,
 } from "../../../api/mysql/gtid";
-import type { ArchiveSegment } from "../../../api/wire/archive";
 import { getTimelineId } from "../../../api/wire/timeline";
 import type { SearchRequest } from "../../../api/wire/transactionSearch";
 import { getGtidsAfterSegment } from "../archiver/startPoint";
+import { getGtidsBeforeSegment } from "../archiver/archiveProgress";
 import {
   findFirstSegmentIndex,
   splitArchiveAtGaps,
@@ -41,9 +41,6 @@ async function splitIntoUnbrokenRanges(history: ArchiveHistory): Promise<Segment
   );
   return starts.map((from, at) => [from, starts[at + 1] ?? numbers.length]);
 }
-
-const getGtidsBeforeSegment = ({ before, lost = "" }: ArchiveSegment): GtidSet =>
-  unionGtidSets(parseGtidSet(before), parseGtidSet(lost));
 
 export async function selectArchiveSegments(
   history: ArchiveHistory,
