@@ -1,4 +1,5 @@
 /** Defines the writers of a trial, and evaluates their log. */
+import { readPositiveNumberFromEnv } from "../../kit/command/environment";
 import {
   CLIENT_TIMEOUT_CODE,
   findLongestWriteGap,
@@ -9,10 +10,13 @@ import {
 } from "../../kit/clients/outage";
 import type { ClientFindings } from "./record";
 
-/** Four writers with short timeouts and a pool of two commit about 100 rows per second. */
+/** By default, four writers with short timeouts and a pool of two commit about 100 rows per second. */
 export const WRITERS = 6;
-/** The pool's timeout outlasts a stall, so that any error in the pool is the cluster's doing. */
-export const WRITE_LOAD = { pauseMs: 50, pool: { connections: 2, statementTimeoutMs: 5_000 } } as const;
+export const WRITE_LOAD = {
+  pauseMs: readPositiveNumberFromEnv("PAUSE_MS", 50),
+  // This timeout outlasts a stall, so that any error in the pool is the cluster's doing.
+  pool: { connections: 2, statementTimeoutMs: 5_000 },
+} as const;
 
 const isPooled = ({ writer }: { readonly writer: number }): boolean =>
   writer >= WRITERS - WRITE_LOAD.pool.connections;

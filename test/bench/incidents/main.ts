@@ -9,6 +9,7 @@
  * - FORMATIONS, MINUTES: the size of row 8. Both default to 3 × N, and BASELINE_FORMATIONS and
  *   BASELINE_MINUTES to 3 × BASELINE_N. BUSY_LOOPS sets its load and defaults to five per core.
  * - BACKLOG_S=10: how long a replica needs for the UPDATE. BACKLOG_ROWS sets the table's size instead.
+ * - PAUSE_MS=50: the pause between the commits of each writer in rows 2 to 7.
  * - READER_CAP_S=20: how long the readers of row 5 stay open after the fault.
  * - RESUME=1: runs only the trials that have not completed.
  * - LOGS=1: keeps the members' logs of every trial, and not only of those that went wrong.
