@@ -1406,7 +1406,13 @@ spec:
                         minimum: 1,
                         maximum: 9,
                         default: 2,
-                        description: Number of proxy pods.,
+                        description: "Number of proxy pods. Not used with placement perNode.",
+                      }
+                    placement:
+                      {
+                        type: string,
+                        enum: [shared, perNode],
+                        description: "Where the proxies run. shared runs a Deployment whose pods serve all clients. perNode (haproxy only) runs a DaemonSet and routes each client to the proxy on its own node, so that clients without timeouts do not hang when another node is lost. Defaults to shared.",
                       }
                     config:
                       {
@@ -3163,6 +3169,12 @@ spec:
                   properties:
                     instances: { type: integer, format: int32, description: "Desired number of proxy pods." }
                     ready: { type: integer, format: int32, description: "Number of ready proxy pods." }
+                    routing:
+                      type: string
+                      enum: [PreferSameNode, Local, Cluster]
+                      description: >-
+                        How the Service <cluster>-proxy chooses a proxy. Cluster means that clients may reach a proxy
+                        on any node. Reported only with placement perNode.
                 secrets:
                   type: object
                   description: Names of the Secrets with credentials and certificates.

@@ -1,5 +1,6 @@
 /** The response to GET /v1/status: a member's state as its own agent sees it. */
 import { fallback } from "valibot";
+import { CORRUPTION_SCHEMA } from "./corruption";
 import type { DesiredMemberRole } from "./intent";
 import { SITE_STATUS_SCHEMA } from "./site";
 import {
@@ -263,6 +264,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   externalAcknowledgers: maybe(listSchema(EXTERNAL_ACKNOWLEDGER)),
   /** Which data-safety fixes the agent has (safetyFixes.ts). Absent before 0.4.0. */
   safetyLevel: maybe(numberSchema),
+  /** Set while the member's data is known to be corrupt. Older agents omit this. */
+  corruption: maybe(CORRUPTION_SCHEMA),
   /** GTIDs that make this member diverged; empty when it is not. */
   errant: stringSchema,
   quorum: maybe(objectSchema({ voters: numberSchema, needed: numberSchema, alive: numberSchema })),
