@@ -25,7 +25,8 @@ export function parseRestoreSelection({
   return { databases };
 }
 
-function parseTableFlag(text: string): TableName {
+/** @throws CliError */
+export function parseTableFlag(text: string): TableName {
   const table = parseTableName(text);
   if (table) return table;
   throw createUsageError(

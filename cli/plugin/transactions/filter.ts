@@ -1,8 +1,8 @@
 /** Converts the flags of `transactions` to a filter. Pure. */
-import { parseTableName, type TableName } from "../../../api/mysql/tableName";
 import { CHANGE_KINDS, type ChangeKind, type TransactionFilter } from "../../../api/wire/transactionSearch";
 import { createUsageError } from "../framework/errors";
 import { parsePointInTime, type TimeParsingContext } from "../restore/parseTime";
+import { parseTableFlag } from "../restore/selection";
 
 export interface FilterFlags {
   readonly since: string | undefined;
@@ -29,7 +29,13 @@ export function parseTransactionFilter(flags: FilterFlags, context: TimeParsingC
     throw createUsageError(`--min-rows must be a whole number; got ${JSON.stringify(minRows)}`);
   if (Number(minRows) > 0 && kinds.includes("ddl"))
     throw createUsageError("--min-rows never matches --kind=ddl, which has no rows; omit one of them");
-  return { sinceMicros, untilMicros, tables: flags.table.map(parseTable), kinds, minRows: Number(minRows) };
+  return {
+    sinceMicros,
+    untilMicros,
+    tables: flags.table.map(parseTableFlag),
+    kinds,
+    minRows: Number(minRows),
+  };
 }
 
 function parseKind(text: string): ChangeKind {
@@ -38,10 +44,4 @@ function parseKind(text: string): ChangeKind {
   throw createUsageError(
     `--kind must be a list of ${CHANGE_KINDS.join(", ")}; got ${JSON.stringify(text)}. DROP and TRUNCATE are ddl`,
   );
-}
-
-function parseTable(text: string): TableName {
-  const table = parseTableName(text);
-  if (table !== undefined) return table;
-  throw createUsageError(`--table must have the form database.table; got ${JSON.stringify(text)}`);
 }
