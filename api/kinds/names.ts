@@ -53,7 +53,7 @@ export const resourceNames = {
   link: (c: string): string => `${c}-link`,
   /** The Deployment that serves MySQL metrics, and the MySQLUser that it connects as. */
   exporter: (c: string): string => `${c}-exporter`,
-  /** The Deployment, Service, PodDisruptionBudget and NetworkPolicy of spec.proxy, and ProxySQL's Secret. */
+  /** The workload, Service, PodDisruptionBudget and NetworkPolicy of spec.proxy, and ProxySQL's Secret. */
   proxy: (c: string): string => `${c}-proxy`,
   /** The Deployment, Service, Secret and NetworkPolicy of spec.services.binlog. */
   binlog: (c: string): string => `${c}-binlog`,

@@ -17,6 +17,7 @@ export const networkCapability: CapabilityDefinition = {
         watchOwned("discovery.k8s.io/v1", "EndpointSlice"),
         watchOwned("networking.k8s.io/v1", "NetworkPolicy"),
         watchOwned("apps/v1", "Deployment"),
+        watchOwned("apps/v1", "DaemonSet"),
         watchOwned("policy/v1", "PodDisruptionBudget"),
       ],
       reconcilers: [

@@ -63,7 +63,7 @@ spec:
   policyName: porpoise-controller-statefulsets
   validationActions: [Deny]
 ---
-# The Jobs of backups and restores, the Deployments that archive binary logs, and the trial pods of preflight checks.
+# The Jobs of backups and restores, the Deployments and DaemonSets of other components, and the trial pods of preflight checks.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -73,7 +73,7 @@ spec:
   matchConstraints:
     resourceRules:
       - { apiGroups: [batch], apiVersions: [v1], resources: [jobs], operations: [CREATE] }
-      - { apiGroups: [apps], apiVersions: [v1], resources: [deployments], operations: [CREATE, UPDATE] }
+      - { apiGroups: [apps], apiVersions: [v1], resources: [deployments, daemonsets], operations: [CREATE, UPDATE] }
       - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE] }
   matchConditions:
     # The dry run of a replacement pod must get the same response as the StatefulSet controller would.
@@ -90,11 +90,11 @@ spec:
       expression: "variables.pod.containers + (has(variables.pod.initContainers) ? variables.pod.initContainers : [])"
   validations:
     - expression: "!request.namespace.startsWith('kube-') && request.namespace != 'pepr-system'"
-      message: Porpoise may not create a pod, Job or Deployment in a Kubernetes system namespace or in its own namespace.
+      message: Porpoise may not create a pod, Job, Deployment or DaemonSet in a Kubernetes system namespace or in its own namespace.
     - expression: >-
         !authorizer.serviceAccount(request.namespace, variables.account)
         .group("").resource("secrets").namespace(request.namespace).check("get").allowed()
-      message: The ServiceAccount of a pod, Job or Deployment must not have permission to read Secrets.
+      message: The ServiceAccount of a pod, Job, Deployment or DaemonSet must not have permission to read Secrets.
     - expression: >-
         !(has(variables.pod.hostNetwork) && variables.pod.hostNetwork) &&
         !(has(variables.pod.hostPID) && variables.pod.hostPID) &&

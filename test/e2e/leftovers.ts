@@ -5,7 +5,7 @@ import { kubectl } from "../../sandbox/kube";
 import { HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
 const OWNED =
-  "pods,statefulsets,deployments,services,endpointslices,secrets,configmaps,poddisruptionbudgets,networkpolicies,serviceaccounts,roles,rolebindings";
+  "pods,statefulsets,deployments,daemonsets,services,endpointslices,secrets,configmaps,poddisruptionbudgets,networkpolicies,serviceaccounts,roles,rolebindings";
 const CLAIMS = "persistentvolumeclaims";
 
 /** Returns the objects as sorted kind/name strings. */

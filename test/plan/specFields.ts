@@ -366,6 +366,13 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
     }),
     { proxy: { type: "haproxy" } },
   ),
+  buildCase(
+    "proxy.placement",
+    (n) => ({
+      proxy: { type: "haproxy", placement: "perNode", pod: { nodeSelector: { pool: `web${n}` } } },
+    }),
+    { proxy: { type: "haproxy", placement: "perNode" } },
+  ),
   buildCase("pdb", (n) => ({ pdb: { maxUnavailable: n + 1 } })),
   buildCase("overrides", (n) => ({
     overrides: [{ ordinals: [1], weight: 60 * n - 50, resources: resources(n), pod: pod(n) }],

@@ -2,6 +2,7 @@
 import type { AccessTarget } from "../../api/kinds/access";
 import { readSignedApprovals } from "../../api/wire/signedApprovals";
 import { hasSpecValueChanged } from "../../api/plan/diff";
+import { hasPerNodeProxies } from "../../api/plan/proxyPlacement";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { LookupResult, AdmissionReader } from "../common/reader";
 import { readClustersLosingAccess } from "./approvalPlan";
@@ -38,7 +39,7 @@ export async function readClusterAdmissionFacts(
     readReferencedObjects(next, reader),
     readSimilarlyNamedClusters(next, previous, reader),
     readBootstrapBackups(next, previous, reader),
-    before !== undefined && changesResources(before, after) ? readKubernetesMinor(reader) : undefined,
+    dependsOnKubernetesVersion(before, after) ? readKubernetesMinor(reader) : undefined,
     readClustersLosingAccess(next, previous, reader),
   ]);
   const missing = found.filter(({ object }) => object === null).map(({ reference }) => reference);
@@ -68,6 +69,10 @@ function mayExpandVolumes(before: Spec | undefined, { storage: { size, autoGrow 
   return autoGrows || (before !== undefined && before.storage.size !== size);
 }
 
+/** The version determines whether pods can be resized in place, and whether Services have `PreferSameNode`. */
+const dependsOnKubernetesVersion = (before: Spec | undefined, after: Spec): boolean =>
+  hasPerNodeProxies(after) || (before !== undefined && changesResources(before, after));
+
 const changesResources = (before: Spec, after: Spec): boolean =>
   hasSpecValueChanged(before.resources, after.resources) ||
   hasSpecValueChanged(...([before, after].map(listPoolResources) as [unknown, unknown]));
@@ -75,7 +80,6 @@ const changesResources = (before: Spec, after: Spec): boolean =>
 const listPoolResources = ({ readReplicas = [] }: Spec) =>
   readReplicas.map(({ name, resources }) => ({ name, resources }));
 
-/** The version determines whether pods can be resized in place. */
 async function readKubernetesMinor(reader: AdmissionReader): Promise<number | undefined> {
   const { major, minor = "" } = (await reader.version?.()) ?? {};
   return major === "1" && /^\d+/.test(minor) ? parseInt(minor, 10) : undefined;

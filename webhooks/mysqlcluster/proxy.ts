@@ -3,17 +3,27 @@ import { resourceNames } from "../../api/kinds/names";
 import { createAdvice, createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { hasProxy } from "../../api/plan/services";
 import type { SpecChange } from "../../api/plan/state";
+import { describePlacementChange, validateProxyPlacement } from "./proxyPlacement";
 import type { ClusterAdmissionChange } from "./rule";
 
-/** Rejects settings that the proxy type does not use. */
-export function validateProxy({ next }: ClusterAdmissionChange): ValidationProblem[] {
+export const validateProxy = (change: ClusterAdmissionChange): ValidationProblem[] => [
+  ...rejectUnusedCheck(change),
+  ...validateProxyPlacement(change),
+];
+
+export const describeProxyChange = (clusterName: string, specs: SpecChange): ValidationProblem[] => [
+  ...describeTypeChange(clusterName, specs),
+  ...describePlacementChange(clusterName, specs),
+];
+
+function rejectUnusedCheck({ next }: ClusterAdmissionChange): ValidationProblem[] {
   const { type, check } = next.spec.proxy ?? {};
   if (type !== "proxysql" || check === undefined) return [];
   const remedy = "Remove it, because ProxySQL gets member health from the agents.";
   return [rejectField(["spec", "proxy", "check"], "is not used by ProxySQL", { got: check, remedy })];
 }
 
-export function describeProxyChange(clusterName: string, { before, after }: SpecChange): ValidationProblem[] {
+function describeTypeChange(clusterName: string, { before, after }: SpecChange): ValidationProblem[] {
   const [hadProxy, willHaveProxy] = [hasProxy(before), hasProxy(after)];
   const path = ["spec", "proxy", "type"];
   const isProxySql = [before, after].map(({ proxy }) => proxy?.type === "proxysql");

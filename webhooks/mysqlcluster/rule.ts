@@ -29,7 +29,7 @@ export interface ClusterAdmissionFacts {
   readonly now?: Date;
   /** The request is a server-side dry run. */
   readonly isDryRun?: boolean;
-  /** Minor version of Kubernetes, if CPU or memory changes. */
+  /** Minor version of Kubernetes, if CPU or memory changes or the proxies run on every node. */
   readonly kubernetesMinor?: number;
   /** The controller's default MySQL image repository. spec.image may name the same image. */
   readonly mysqlImage?: string;

@@ -29,6 +29,7 @@ const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap" } as const;
 const WORKLOAD_KINDS = [
   { apiVersion: "apps/v1", kind: "StatefulSet" },
   { apiVersion: "apps/v1", kind: "Deployment" },
+  { apiVersion: "apps/v1", kind: "DaemonSet" },
   { apiVersion: "batch/v1", kind: "Job" },
   { apiVersion: "v1", kind: "Pod" },
 ] as const;

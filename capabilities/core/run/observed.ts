@@ -151,8 +151,12 @@ export interface ObservedClusterState {
   };
   readonly proxies: {
     readonly wanted: number;
-    /** The number of proxies that accept connections. */
+    /** The number of proxies of the requested placement that accept connections. */
     readonly ready: number;
+    /** A proxy accepts connections, perhaps one of the previous placement. */
+    readonly isServing: boolean;
+    /** How Service `<c>-proxy` chooses among per-node proxies. */
+    readonly routing?: "PreferSameNode" | "Local" | "Cluster";
     /** Service `<c>` routes to the proxies. */
     readonly areUsed: boolean;
     /** Why the proxy rejects its current configuration. */

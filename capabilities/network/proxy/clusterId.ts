@@ -5,11 +5,11 @@
  */
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { ReconcileContext } from "../../core/run/context";
-import type { ProxyDeployment } from "../../core/run/proxies";
+import type { ProxyWorkload } from "../../core/run/proxies";
 
 export function chooseProxyClusterId(
   { clusterId, formerClusterIds, observed }: ReconcileContext,
-  stored: ProxyDeployment | undefined,
+  stored: ProxyWorkload | undefined,
 ): string {
   if (!stored) return clusterId;
   const restoredIds = [
@@ -22,7 +22,7 @@ export function chooseProxyClusterId(
 }
 
 /** Makes the choice outlast the MySQLRestore. */
-export function withRestoredClusterId(deployment: ProxyDeployment, clusterId: string): ProxyDeployment {
-  const annotations = { ...deployment.metadata.annotations, [ANNOTATION.restoredClusterId]: clusterId };
-  return { ...deployment, metadata: { ...deployment.metadata, annotations } };
+export function withRestoredClusterId(workload: ProxyWorkload, clusterId: string): ProxyWorkload {
+  const annotations = { ...workload.metadata.annotations, [ANNOTATION.restoredClusterId]: clusterId };
+  return { ...workload, metadata: { ...workload.metadata, annotations } };
 }

@@ -66,15 +66,45 @@ export function buildProxySidecarConfig(input: ProxyDeploymentInput): ProxySidec
 }
 
 export function buildProxyDeployment(input: ProxyDeploymentInput, settings: ControllerSettings): Deployment {
+  const { cluster, proxy } = input;
+  const { pod = {} } = proxy;
+  const { tolerations = [] } = inheritMemberPodOptions(cluster, pod);
+  const { metadata, spec } = buildProxyWorkloadFields(input, settings, {
+    tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
+    topologySpreadConstraints:
+      pod.topologySpreadConstraints ?? buildSpreadConstraints(cluster.metadata.name, pod),
+  });
+  const { selector, template, ...rollout } = spec;
+  return {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata,
+    spec: {
+      replicas: isStopRequested(cluster) ? 0 : (proxy.instances ?? DEFAULT_PROXY_INSTANCES),
+      ...rollout,
+      // An old pod stays until its replacement is ready, so an invalid configuration causes no outage.
+      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+      selector,
+      template,
+    },
+  };
+}
+
+/**
+ * Builds what the Deployment and the DaemonSet have in common. Their pods have the same labels, so the Service
+ * and the NetworkPolicies select both while the placement changes.
+ */
+export function buildProxyWorkloadFields(
+  input: ProxyDeploymentInput,
+  settings: ControllerSettings,
+  scheduling: UserPodOptions,
+) {
   const { cluster, proxy, kind } = input;
   const { name: clusterName, namespace } = cluster.metadata;
   const labels = buildClusterLabels(clusterName, PROXY_COMPONENT);
   const { pod = {} } = proxy;
-  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster, pod);
   const [container, ...beside] = kind.buildContainers(input, settings.images);
   return {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
     metadata: {
       name: resourceNames.proxy(clusterName),
       namespace,
@@ -82,11 +112,8 @@ export function buildProxyDeployment(input: ProxyDeploymentInput, settings: Cont
       ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {
-      replicas: isStopRequested(cluster) ? 0 : (proxy.instances ?? DEFAULT_PROXY_INSTANCES),
       revisionHistoryLimit: 0,
       minReadySeconds: MIN_READY_SECONDS,
-      // An old pod stays until its replacement is ready, so an invalid configuration causes no outage.
-      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
       selector: { matchLabels: buildProxyPodLabels(clusterName) },
       template: buildPodTemplate({
         settings,
@@ -103,12 +130,7 @@ export function buildProxyDeployment(input: ProxyDeploymentInput, settings: Cont
         recipe: {
           cluster,
           ...buildAffinity(clusterName, pod),
-          options: {
-            ...options,
-            tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
-            topologySpreadConstraints:
-              pod.topologySpreadConstraints ?? buildSpreadConstraints(clusterName, pod),
-          },
+          options: { ...inheritMemberPodOptions(cluster, pod), ...scheduling },
           account: {
             automountServiceAccountToken: false,
             ...(pod.serviceAccountName !== undefined && { serviceAccountName: pod.serviceAccountName }),
@@ -170,9 +192,16 @@ const buildSidecarContainer = ({ forGuide = [] }: ProxyKind): BundleContainerDef
   ],
 });
 
-/** Lets a node drain evict only one proxy at a time. */
+/** Kubernetes sets this label on the pods of a Deployment, but not on those of a DaemonSet. */
+const DEPLOYMENT_PODS = { matchExpressions: [{ key: "pod-template-hash", operator: "Exists" }] };
+
+/**
+ * Lets a node drain evict only one of the Deployment's proxies at a time. A budget with `maxUnavailable` that
+ * selected a DaemonSet's pod would allow no eviction at all, because a DaemonSet has no number of replicas.
+ */
 export function buildProxyDisruptionBudget(
   cluster: DefaultedCluster,
+  { hasDaemonSet = false } = {},
 ): TypedKubeObject<V1PodDisruptionBudget> {
   const { name: clusterName, namespace } = cluster.metadata;
   return {
@@ -184,6 +213,9 @@ export function buildProxyDisruptionBudget(
       labels: buildClusterLabels(clusterName, PROXY_COMPONENT),
       ownerReferences: [buildClusterOwnerReference(cluster)],
     },
-    spec: { maxUnavailable: 1, selector: { matchLabels: buildProxyPodLabels(clusterName) } },
+    spec: {
+      maxUnavailable: 1,
+      selector: { matchLabels: buildProxyPodLabels(clusterName), ...(hasDaemonSet && DEPLOYMENT_PODS) },
+    },
   };
 }

@@ -3,6 +3,7 @@
  */
 import { createHash, X509Certificate } from "node:crypto";
 import { resourceNames } from "../../../api/kinds/names";
+import { hasPerNodeProxies } from "../../../api/plan/proxyPlacement";
 import type { Pod, Secret } from "../../../lib/kube/objects";
 import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../../core/cluster/clientCaBundle";
 import { findPodProblem } from "../../core/cluster/podProblem";
@@ -12,13 +13,20 @@ import { appendNameConflicts, type ObservedClusterState } from "../../core/run/o
 import { deleteOwnedObject } from "../../core/run/ownedObject";
 import {
   isMainServiceRoutedToProxies,
+  areProxiesEnabledOrPresent,
+  getProxyDaemonSetRef,
   getProxyDeploymentRef,
-  readProxyDeployment,
+  hasReadyProxy,
+  readProxyWorkloads,
+  type ProxyDaemonSet,
 } from "../../core/run/proxies";
 import { chooseProxyClusterId, withRestoredClusterId } from "./clusterId";
-import { buildProxyDisruptionBudget, buildProxyDeployment, buildProxyPodLabels } from "./deployment";
+import { buildProxyDaemonSet } from "./daemonSet";
+import { buildProxyDisruptionBudget, buildProxyDeployment } from "./deployment";
 import type { ProxyCertificateInfo, ProxySpec, ProxyKind } from "./kind";
 import { getProxyKind } from "./kinds";
+import { planProxyPlacement } from "./placement";
+import { listProxyPods, readProxyRouting } from "./routing";
 import { mayOwnObject } from "../../core/run/cacheHints";
 
 /**
@@ -42,21 +50,24 @@ export async function reconcileProxies(
     disabledTimes.delete(key);
     return applyProxies(context, proxy, kind);
   }
-  if (!mayOwnObject(context, getProxyDeploymentRef(name))) return {};
-  if ((await readProxyDeployment(context)) === undefined) return {};
+  const workloads = [getProxyDeploymentRef(name), getProxyDaemonSetRef(name)];
+  if (!workloads.some((ref) => mayOwnObject(context, ref))) return {};
+  if (!(await areProxiesEnabledOrPresent(context))) return {};
   const since = disabledTimes.get(key) ?? now.getTime();
   disabledTimes.set(key, since);
   if (now.getTime() - since < PROXY_REMOVAL_DELAY_MS) return {};
-  await deleteOwnedObject(context, {
-    apiVersion: "policy/v1",
-    kind: "PodDisruptionBudget",
-    name: resourceNames.proxy(name),
-  });
   await deleteAccountsSecret(context);
-  // The Deployment is deleted last, because its presence is what triggers this cleanup.
-  await deleteOwnedObject(context, getProxyDeploymentRef(name));
+  // The workloads are deleted last, because their presence is what triggers this cleanup.
+  await deleteDeployment(context);
+  await deleteOwnedObject(context, getProxyDaemonSetRef(name));
   disabledTimes.delete(key);
   return {};
+}
+
+async function deleteDeployment(context: ReconcileContext): Promise<void> {
+  const ref = getProxyDeploymentRef(context.name);
+  await deleteOwnedObject(context, { apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: ref.name });
+  await deleteOwnedObject(context, ref);
 }
 
 /** Only ProxySQL needs this Secret. The other proxies do not check passwords. */
@@ -74,23 +85,29 @@ async function applyProxies(
   // Read the Secret again, because enabling a proxy adds a name to the certificate earlier in this reconcile.
   const tls = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.tlsSecret(name) };
   const certificate = readProxyCertificateInfo(await kube.get<Secret>(tls));
-  const stored = await readProxyDeployment(context);
-  const clusterId = chooseProxyClusterId(context, stored);
-  const built = buildProxyDeployment({ cluster, clusterId, proxy, kind, certificate }, settings);
+  const stored = await readProxyWorkloads(context);
+  const isPerNode = hasPerNodeProxies(cluster.spec);
+  const clusterId = chooseProxyClusterId(context, isPerNode ? stored.daemonSet : stored.deployment);
+  const build = isPerNode ? buildProxyDaemonSet : buildProxyDeployment;
+  const built = build({ cluster, clusterId, proxy, kind, certificate }, settings);
   const wanted = clusterId === context.clusterId ? built : withRestoredClusterId(built, context.clusterId);
-  const foreign = await applier.applyAll([wanted, buildProxyDisruptionBudget(cluster)]);
+  const pods = await listProxyPods(context);
+  const plan = planProxyPlacement(cluster, stored, pods);
+  if (plan.deletesDeployment) await deleteDeployment(context);
+  if (plan.deletesDaemonSet) await deleteOwnedObject(context, getProxyDaemonSetRef(name));
+  const foreign = await applier.applyAll([
+    ...(plan.appliesWorkload ? [wanted] : []),
+    ...(plan.budget ? [buildProxyDisruptionBudget(cluster, plan.budget)] : []),
+  ]);
   if (proxy.type !== "proxysql") await deleteAccountsSecret(context);
-  const pods = await kube.list<Pod>({
-    apiVersion: "v1",
-    kind: "Pod",
-    namespace,
-    labels: buildProxyPodLabels(name),
-  });
   return {
     proxies: {
-      wanted: wanted.spec?.replicas ?? 0,
-      ready: stored?.status?.readyReplicas ?? 0,
+      wanted: plan.wanted,
+      ready: plan.ready,
+      isServing: plan.ready > 0 || hasReadyProxy(stored),
       areUsed: await isMainServiceRoutedToProxies(context),
+      ...(isPerNode && { routing: await readProxyRouting(context) }),
+      ...(isPerNode && findDaemonSetProblem(stored.daemonSet, pods)),
       ...findProxyProblem(pods, proxy, kind),
     },
     ...appendNameConflicts(context, foreign),
@@ -124,6 +141,17 @@ export function findProxyProblem(pods: readonly Pod[], proxy: ProxySpec, kind: P
   const refused = kind.findConfigError((container) => readTerminationMessage(newest, container), proxy);
   if (refused !== undefined) return { refused };
   const trouble = findPodProblem(newest);
+  return trouble ? { trouble } : {};
+}
+
+/** A pod can be stuck on one node while newer pods run on the others, so every pod is inspected. */
+function findDaemonSetProblem(daemonSet: ProxyDaemonSet | undefined, pods: readonly Pod[]): ProxyProblem {
+  const { observedGeneration, desiredNumberScheduled } = daemonSet?.status ?? {};
+  if (observedGeneration !== undefined && desiredNumberScheduled === 0) {
+    const message = "no node matches the nodeSelector, affinity and tolerations in spec.proxy.pod";
+    return { trouble: { reason: "Unschedulable", message } };
+  }
+  const [trouble] = pods.flatMap((pod) => findPodProblem(pod) ?? []);
   return trouble ? { trouble } : {};
 }
 

@@ -18,7 +18,7 @@ export const createProxyReconciler = (disabledTimes: ProxyDisabledTimes = new Ma
   rights: [
     {
       apiVersion: "apps/v1",
-      kinds: ["Deployment"],
+      kinds: ["Deployment", "DaemonSet"],
       verbs: MANAGED_RESOURCE_VERBS,
       why: "creates the proxies of clusters with `spec.proxy`",
     },
@@ -32,7 +32,11 @@ export const createProxyReconciler = (disabledTimes: ProxyDisabledTimes = new Ma
   reconcile: (context) => reconcileProxies(context, disabledTimes),
   conditions: buildProxyConditions,
   status: ({ observed: { proxies: found } }) => ({
-    proxy: found && { instances: found.wanted, ready: found.ready },
+    proxy: found && {
+      instances: found.wanted,
+      ready: found.ready,
+      ...(found.routing && { routing: found.routing }),
+    },
   }),
   comeAgainMs: (_after, { proxies: found }) =>
     disabledTimes.size > 0 || (found !== undefined && found.ready < found.wanted)
@@ -45,14 +49,14 @@ function buildProxyConditions({
   observed: { proxies: found },
 }: ClusterStatusContext): readonly ConditionFinding[] {
   if (found === undefined || isStopRequested(cluster)) return [];
-  const { refused, trouble, areUsed, ready } = found;
+  const { refused, trouble, areUsed, isServing } = found;
   const clusterName = cluster.metadata.name;
-  const impact = ready > 0 ? "The running proxies are not affected." : "No proxy is running.";
+  const impact = isServing ? "The running proxies are not affected." : "No proxy is running.";
   const cause = refused ?? trouble?.message ?? "the proxy pods are starting";
   const STUCK = ["ImagePull", "Unschedulable", "SecretIncomplete"] as const;
   const reason = STUCK.find((one) => one === trouble?.reason);
   return [
-    ...(areUsed && ready === 0
+    ...(areUsed && !isServing
       ? [
           falseCondition(
             "Available",

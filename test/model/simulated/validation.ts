@@ -62,7 +62,7 @@ function* findRejections(server: ObjectLookup, object: KubeObject): Generator<Re
     for (const [target, name] of Object.entries(references))
       if (name !== undefined && !server.find(target, name)) yield [403, `${target} "${name}" not found`];
   }
-  if (["StatefulSet", "Deployment", "Job"].includes(kind)) {
+  if (["StatefulSet", "Deployment", "DaemonSet", "Job"].includes(kind)) {
     const { template, volumeClaimTemplates } = (object as StatefulSet).spec!;
     const previous = server.find<StatefulSet>(kind, metadata.name);
     yield* validateMetadata(template.metadata ?? {});

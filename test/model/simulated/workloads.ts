@@ -1,4 +1,4 @@
-/** Simulates Kubernetes' controllers for StatefulSets, Deployments and volumes. Jobs never start. */
+/** Simulates Kubernetes' controllers for StatefulSets, Deployments, DaemonSets and volumes. Jobs never start. */
 import type { KubeObject, Pod, StatefulSet } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 import { merge } from "../schema";
@@ -38,6 +38,13 @@ export function advanceKubernetes(server: SimulatedApiServer): void {
         availableReplicas: replicas,
         updatedReplicas: replicas,
       },
+    });
+  }
+  for (const daemonSet of server.all("DaemonSet")) {
+    const nodes = server.all("Node").length;
+    const observedGeneration = daemonSet.metadata.generation;
+    server.update(daemonSet, {
+      status: { observedGeneration, desiredNumberScheduled: nodes, numberReady: nodes },
     });
   }
 }

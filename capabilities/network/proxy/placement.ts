@@ -1,0 +1,52 @@
+/**
+ * Decides which proxy workloads a cluster keeps. When the placement changes, the previous workload serves
+ * clients until the new one is completely ready, so a change that cannot start causes no outage. Pure.
+ */
+import { hasPerNodeProxies } from "../../../api/plan/proxyPlacement";
+import { DEFAULT_PROXY_INSTANCES } from "../../../api/plan/proxyPool";
+import type { Pod } from "../../../lib/kube/objects";
+import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
+import type { ProxyWorkloads } from "../../core/run/proxies";
+import { countNodesWithReadyProxy, hasReadyProxyOnEveryNode } from "./daemonSet";
+
+export interface ProxyPlacementPlan {
+  /** The number of proxies that the requested placement should have, and how many of them are ready. */
+  readonly wanted: number;
+  readonly ready: number;
+  /** Whether the workload of the requested placement is applied. */
+  readonly appliesWorkload: boolean;
+  readonly deletesDeployment: boolean;
+  readonly deletesDaemonSet: boolean;
+  /** Present if a Deployment remains, which needs a PodDisruptionBudget. Drains leave a DaemonSet's pods alone. */
+  readonly budget: { readonly hasDaemonSet: boolean } | undefined;
+}
+
+export function planProxyPlacement(
+  cluster: DefaultedCluster,
+  { deployment, daemonSet }: ProxyWorkloads,
+  pods: readonly Pod[],
+): ProxyPlacementPlan {
+  const isStopped = isStopRequested(cluster);
+  if (hasPerNodeProxies(cluster.spec)) {
+    const keepsDeployment = !isStopped && !hasReadyProxyOnEveryNode(daemonSet, pods);
+    return {
+      wanted: isStopped ? 0 : (daemonSet?.status?.desiredNumberScheduled ?? 0),
+      ready: countNodesWithReadyProxy(daemonSet, pods),
+      // A DaemonSet cannot be scaled to zero, so a stopped cluster has none.
+      appliesWorkload: !isStopped,
+      deletesDaemonSet: daemonSet !== undefined && isStopped,
+      deletesDeployment: deployment !== undefined && !keepsDeployment,
+      budget: deployment !== undefined && keepsDeployment ? { hasDaemonSet: true } : undefined,
+    };
+  }
+  const wanted = isStopped ? 0 : (cluster.spec.proxy?.instances ?? DEFAULT_PROXY_INSTANCES);
+  const ready = deployment?.status?.readyReplicas ?? 0;
+  return {
+    wanted,
+    ready,
+    appliesWorkload: true,
+    deletesDaemonSet: daemonSet !== undefined && ready >= wanted,
+    deletesDeployment: false,
+    budget: { hasDaemonSet: daemonSet !== undefined },
+  };
+}
