@@ -128,6 +128,9 @@ spec:
                 - rule: "self.topology != 'group' || !has(self.failover) || !has(self.failover.drainDelay)"
                   fieldPath: .failover
                   message: "spec.failover.drainDelay: requires topology raft or async; got group. Remove it."
+                - rule: "self.topology != 'group' || !has(self.failover) || !has(self.failover.replaceAfter)"
+                  fieldPath: .failover
+                  message: "spec.failover.replaceAfter: requires topology raft or async; got group. Remove it."
                 - rule: >-
                     has(self.bootstrap) == has(oldSelf.bootstrap) ||
                     !(has(self.bootstrap) ? has(self.bootstrap.init) : has(oldSelf.bootstrap.init))
@@ -625,6 +628,17 @@ spec:
                         What to do with a replica that has errant transactions. quarantine keeps it out of service
                         until an administrator acts. rebuild clones it from another instance, provided that the errant
                         transactions can be saved in /data/discarded and two other instances hold the data.
+                    replaceAfter:
+                      type: string
+                      maxLength: 20
+                      description: >-
+                        Enables automatic replacement. A member gets a new volume and pod once its node has been lost
+                        for this time, or as soon as its data is corrupt. Its old volume is deleted. By default,
+                        members are replaced only on request.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[1-9][0-9]{0,3}(m|h)$')
+                          messageExpression: >-
+                            'spec.failover.replaceAfter: must be a whole number of m or h, from 1 to 9999; got ' + self + '. Use a value such as 30m.'
                     zones:
                       type: string
                       enum: [preferred, required]
@@ -3079,6 +3093,22 @@ spec:
                         }
                       revision:
                         { type: string, maxLength: 64, description: "Pod template revision that the member runs." }
+                replacements:
+                  type: array
+                  maxItems: 64
+                  description: The unresponsive or corrupt members that spec.failover.replaceAfter applies to.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name, reason, message]
+                    properties:
+                      name: { type: string, maxLength: 64, description: "Name of the instance, such as shop-0." }
+                      reason:
+                        type: string
+                        maxLength: 64
+                        description: Waiting, Removing or Rebuilding. Any other value is the reason why the member is not replaced.
+                      message: { type: string, maxLength: 1024, description: "The progress, or the cause and the action to take." }
                 volumes:
                   type: array
                   maxItems: 576

@@ -16,6 +16,8 @@ export const EVENT_TYPE_BY_REASON = {
   MysqldEnded: "Warning",
   MemberJoined: "Normal",
   MemberRemoved: "Normal",
+  ReplacingMember: "Warning",
+  ReplacementWithheld: "Warning",
   Recovered: "Warning",
   Rewound: "Warning",
   Cloned: "Normal",

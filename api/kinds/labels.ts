@@ -16,6 +16,8 @@ export const LABEL = {
   user: "porpoise.dev/user",
   /** On a MySQLBackup: the schedule that created it and will prune it. */
   schedule: "porpoise.dev/schedule",
+  /** On a MySQLOperation that `spec.failover.replaceAfter` created: the instance that it replaces. */
+  replaces: "porpoise.dev/replaces",
   /** On the final MySQLBackup of a deleted cluster: the UID of that MySQLCluster. */
   final: "porpoise.dev/final-backup-of",
   /**
