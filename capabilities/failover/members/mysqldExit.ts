@@ -1,5 +1,7 @@
 /** Reports unexpected exits of mysqld, from what its agent and Kubernetes know about them. */
 import type { ClusterEvent } from "../../../api/kinds/events";
+import { formatMysqlSize, parseMysqlSize } from "../../../api/kinds/quantity";
+import { recommendConnectionMemoryLimit } from "../../../api/plan/connectionMemoryLimit";
 import { OUT_OF_MEMORY_EXIT } from "../../../api/wire/startFailure";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterStatusChange } from "../../core/run/reconciler";
@@ -22,7 +24,9 @@ const MEMORY_REMEDY = "Raise spec.resources.limits.memory, or reduce the buffer 
 /** The exit stays in the status while the agent is away, so that it does not look new when the agent returns. */
 export function getLastMysqldExit(instance: ObservedInstance, { cluster }: ClusterStatusContext): LastExit {
   const known = cluster.status?.members?.find(({ name }) => name === instance.name)?.lastEnd;
-  const found = findLastExit(instance);
+  const exit = findLastExit(instance);
+  // A client's memory usage explains no other kind of exit.
+  const found = exit?.suspect && exit.reason !== "OutOfMemory" ? { ...exit, suspect: undefined } : exit;
   if (known?.at === undefined || found?.at === undefined) return found ?? known;
   if (found.at === known.at) return known.reason === undefined ? found : known;
   return Date.parse(found.at) < Date.parse(known.at) ? known : found;
@@ -54,7 +58,7 @@ export function buildOutOfMemoryConditions({ members }: ClusterStatusContext): r
 }
 
 /** The event includes mysqld's last errors, because the log may disappear with the container. */
-export function buildMysqldExitEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+export function buildMysqldExitEvents({ before, after, observed }: ClusterStatusChange): ClusterEvent[] {
   return (after.members ?? []).flatMap(({ name, lastEnd }) => {
     const former = before?.members?.find((one) => one.name === name);
     // Without a previous status for the member, the exit may be an old one.
@@ -62,7 +66,31 @@ export function buildMysqldExitEvents({ before, after }: ClusterStatusChange): C
     const { how = "", errors = [], reason } = lastEnd;
     const logged =
       errors.length === 0 ? "It logged no errors just before." : `Last errors: ${errors.join(" | ")}`;
-    const message = `mysqld on ${name} ${how}. ${reason === "OutOfMemory" ? MEMORY_REMEDY : logged}`;
+    const instance = observed.instances?.find((one) => one.name === name);
+    const detail = reason === "OutOfMemory" ? explainOomKill(lastEnd, instance) : logged;
+    const message = `mysqld on ${name} ${how}. ${detail}`;
     return [{ reason: "MysqldEnded", message: message.slice(0, MAX_EVENT_MESSAGE_LENGTH) }];
   });
+}
+
+function explainOomKill({ suspect }: NonNullable<LastExit>, instance: ObservedInstance | undefined): string {
+  if (suspect === undefined) return MEMORY_REMEDY;
+  const { account, digest, statement } = suspect;
+  const cause =
+    digest === undefined
+      ? `a session of the account ${account}`
+      : `a statement of the account ${account} with the digest ${digest} (${statement?.trim()})`;
+  return `The likely cause is ${cause}. ${adviseConnectionMemoryLimit(instance) ?? MEMORY_REMEDY}`;
+}
+
+function adviseConnectionMemoryLimit(instance: ObservedInstance | undefined): string | undefined {
+  const memoryBytes = instance?.pod?.memoryBytes;
+  const options = instance?.target?.options ?? {};
+  const poolBytes = parseMysqlSize(options["innodb_buffer_pool_size"] ?? "");
+  if (memoryBytes === undefined || poolBytes === undefined) return undefined;
+  const limitBytes = recommendConnectionMemoryLimit(memoryBytes, poolBytes);
+  const currentBytes = parseMysqlSize(options["connection_memory_limit"] ?? "") ?? Infinity;
+  return currentBytes <= limitBytes
+    ? `connection_memory_limit did not stop it: the limit applies only to new connections, and MySQL does not count all memory. ${MEMORY_REMEDY}`
+    : `To make MySQL disconnect such a session instead, set spec.config.connection_memory_limit to ${formatMysqlSize(limitBytes)}. If it needs the memory, raise spec.resources.limits.memory.`;
 }
