@@ -3072,6 +3072,13 @@ spec:
                         properties:
                           at: { type: string, maxLength: 40, description: "Time at which the exit occurred or was detected." }
                           reason: { type: string, maxLength: 64, description: "OutOfMemory after an OOM kill. Otherwise absent." }
+                          suspect:
+                            type: object
+                            description: The client that probably caused an OOM kill. Absent if no session stood out.
+                            properties:
+                              account: { type: string, maxLength: 128, description: "User name of the account." }
+                              digest: { type: string, maxLength: 64, description: "Digest of the running statement. Absent if the session was idle." }
+                              statement: { type: string, maxLength: 256, description: "Start of the statement, without its literal values." }
                           how:
                             {
                               type: string,

@@ -102,11 +102,12 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
 
 /**
  * Removes the key fingerprint for the unauthenticated port, because it would allow guessing passphrases
- * offline.
+ * offline. The names of accounts and tables are removed too.
  */
-export const redactMemberStatus = ({ keyring, ...status }: MemberStatus): MemberStatus => ({
+export const redactMemberStatus = ({ keyring, lastEnd, ...status }: MemberStatus): MemberStatus => ({
   ...status,
   ...(keyring && { keyring: { ...keyring, closedBy: undefined } }),
+  ...(lastEnd && { lastEnd: { ...lastEnd, suspect: undefined } }),
 });
 
 function buildPortStatus({ membersPort, sourcePort, readOnly }: MysqldSnapshot): MemberStatus["ports"] {

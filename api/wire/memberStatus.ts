@@ -2,6 +2,7 @@
 import { fallback } from "valibot";
 import { CORRUPTION_SCHEMA } from "./corruption";
 import type { DesiredMemberRole } from "./intent";
+import { MEMORY_SUSPECT_SCHEMA } from "./memorySuspect";
 import { SITE_STATUS_SCHEMA } from "./site";
 import {
   objectSchema,
@@ -300,6 +301,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
       how: stringSchema,
       errors: listSchema(stringSchema),
       reason: maybe(openEnumSchema<"OutOfMemory">()),
+      /** Meaningful only if the exit was an OOM kill. Agents up to 0.4.0 omit this. */
+      suspect: maybe(MEMORY_SUSPECT_SCHEMA),
     }),
   ),
   /** When this member last stopped accepting writes as the primary (RFC 3339), and in which term. */
