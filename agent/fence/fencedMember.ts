@@ -51,6 +51,7 @@ export function createFencedAgentApi({
     restore: async () => refused,
     site: async () => refused,
     verify: () => refused,
+    testDisk: () => undefined,
     checksum: async () => refused,
     renew: async () => refused,
     findRemovedFeatures: async () => refused,

@@ -2,6 +2,7 @@
 import { rm } from "node:fs/promises";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { parseGtidSet } from "../../api/mysql/gtid";
+import { WriteProbe } from "../health/writeProbe";
 import { bootMysqld, bootMysqldForClone, openFenceSessions, removeDoublewriteFiles } from "../mysqld/boot";
 import { endClonesBlockingApplier } from "../mysqld/blockingClones";
 import { readCloneSample, updateCloneProgress } from "../mysqld/cloneProgress";
@@ -12,6 +13,7 @@ import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { buildSetReadOnlySql, getReplicationAccount, buildSetGlobalSql } from "../mysqld/sql";
 import { isStartupUnfinished, reapplyStartupSettings, resumeMysqldStartup } from "../mysqld/startupSteps";
 import { runUnloggedOnFencedServer } from "../mysqld/unlogged";
+import { pollOnSharedTimer } from "../pollTimer";
 import { MysqldUsageSampler } from "../replication/usageSampler";
 import { ManagedMysqld } from "../replication/managedMysqld";
 import { updateReplicationLag, UNKNOWN_REPLICATION_LAG } from "../replication/lag";
@@ -87,6 +89,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     log: this.options.log,
     now: () => performance.now(),
   });
+  private readonly writeProbe = new WriteProbe(this.server);
   private backgroundQueue: Promise<void> = Promise.resolve();
 
   constructor(options: ManagedMysqldOptions) {
@@ -97,6 +100,18 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
       },
       onShutdown: () => this.listener?.shutdown(),
     });
+    pollOnSharedTimer(() => {
+      if (this.takesWrites && !this.writeProbe.isPending) void this.writeProbe.run();
+    }, this.server.limits.probeMs);
+  }
+
+  /** The primary of a standby group is read-only even for the agent. */
+  private get takesWrites(): boolean {
+    return this.epoch !== undefined && !this.server.handsOver && !this.site.isClosed;
+  }
+
+  override snapshot(): MysqldSnapshot {
+    return { ...super.snapshot(), writeProbe: this.takesWrites ? this.writeProbe.status : undefined };
   }
 
   listen(listener: GroupMysqldListener): void {
@@ -370,6 +385,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   private async endLeadership(): Promise<void> {
     if (this.epoch === undefined) return;
     this.epoch = undefined;
+    this.writeProbe.stop();
     this.server.ledUntil = performance.now();
     this.server.keepSessions("replica");
     void this.scheduler.stop();

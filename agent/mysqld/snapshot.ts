@@ -1,4 +1,5 @@
 /** The last observed state of a member's mysqld. It is for display only, never for deciding who may write. */
+import type { DiskProbeStatus, WriteProbeStatus } from "../../api/wire/diskProbe";
 import type { KeyringStatus, MemberStatus, DynamicOptionsStatus } from "../../api/wire/memberStatus";
 
 import type { SiteReplicationStatus } from "../../api/wire/site";
@@ -27,6 +28,8 @@ export interface MysqldSnapshot {
   readonly waits?: AcknowledgementWaits;
   /** On a primary, what is blocking all writes, and since when in Unix milliseconds. */
   readonly blocked?: { readonly by: string; readonly since: number };
+  readonly diskProbe?: DiskProbeStatus;
+  readonly writeProbe?: WriteProbeStatus;
   readonly unwritableTables?: MemberStatus["unwritableTables"];
   readonly externalAcknowledgers?: MemberStatus["externalAcknowledgers"];
   /** Not even the agents can write, because the member is not the primary. */

@@ -75,6 +75,11 @@ export interface DataVerificationPort {
   readonly tables: SqlBatchRunner;
 }
 
+export interface DiskTestPort {
+  /** Starts a write test of the data volume, unless one ran recently. The snapshot reports the result. */
+  testDisk(): void;
+}
+
 /** Serves the query logs and the statement statistics (logs/, statements/). */
 export interface MysqldDiagnosticsPort {
   /** A dedicated session for diagnostics. */
@@ -105,6 +110,7 @@ export type MemberMysqld = DynamicOptionsControl &
   DeclaredAccountsPort &
   AuthCacheWarmerPort &
   DataVerificationPort &
+  DiskTestPort &
   MysqldDiagnosticsPort &
   SiteSwitchoverPort &
   UpgradeChecker &

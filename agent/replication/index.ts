@@ -168,7 +168,9 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
 
   override snapshot(): MysqldSnapshot {
     const { waiting, waits, blocked } = this.monitor;
-    return { ...super.snapshot(), waiting, waits, blocked, externalAcknowledgers: this.guard.report };
+    const writeProbe = this.openTerm() === undefined ? undefined : this.monitor.writeProbe.status;
+    const externalAcknowledgers = this.guard.report;
+    return { ...super.snapshot(), waiting, waits, blocked, writeProbe, externalAcknowledgers };
   }
 
   setDelay(delayMs: number): void {

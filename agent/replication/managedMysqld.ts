@@ -2,12 +2,15 @@
  * The topology-independent management of mysqld: accounts, options, certificates, shutdown and diagnostics.
  * Subclasses decide which member may write.
  */
+import { dirname, join } from "node:path";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { getErrorMessage } from "../../lib/errorMessage";
 import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import type { DesiredAccounts } from "../../api/wire/users";
+import { createDiskIo } from "../health/diskIo";
+import { DISK_PROBE_INTERVAL_MS, DiskProbe } from "../health/diskProbe";
 import { enforceBinlogSizeLimit } from "../mysqld/binlogLimit";
 import { watchMysqldCertificates } from "../mysqld/certificate";
 import { buildCloneStatus } from "../mysqld/cloneProgress";
@@ -30,6 +33,7 @@ import {
   summariseLongTransactions,
   type LongTransactionSummary,
 } from "../mysqld/longTransactions";
+import { pollOnSharedTimer } from "../pollTimer";
 import { ReplicationLinkSession } from "../site/linkClient";
 import { SiteRoleManager } from "../site/roleManager";
 import type { PodLogSettings } from "../supervisor/logFormat";
@@ -53,6 +57,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
   private readonly provision: () => Promise<void>;
   private readonly disconnectRemoteRoot: () => Promise<void>;
   private readonly accounts: DeclaredAccountsReconciler;
+  private readonly diskProbe: DiskProbe;
   readonly addPasswords: AuthCacheWarmerPort["addPasswords"];
   readonly tables: SqlBatchRunner = this.createBatchRunner("verify");
   readonly about: SqlBatchRunner = this.createBatchRunner("about");
@@ -108,6 +113,12 @@ export abstract class ManagedMysqld implements MemberMysqld {
     );
     limitTemporaryFiles(this.server);
     enforceBinlogSizeLimit(this.server, isResponsive);
+    const diskIo = createDiskIo(join(dirname(options.paths.datadir), "disk-probe"));
+    this.diskProbe = new DiskProbe(diskIo, () => performance.now(), options.log);
+    pollOnSharedTimer(
+      () => (this.server.runningPid === undefined ? this.diskProbe.reset() : void this.diskProbe.tick()),
+      DISK_PROBE_INTERVAL_MS,
+    );
     const { keyring, limits } = this.server;
     if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.filesMs).unref();
     if (keyring) watchTablespaceEncryption(this.server, isResponsive);
@@ -163,6 +174,10 @@ export abstract class ManagedMysqld implements MemberMysqld {
     return summariseLongTransactions({ transactions, locks, list }, await readAgentUsernames(this.server));
   }
 
+  testDisk(): void {
+    void this.diskProbe.runTest();
+  }
+
   snapshot(): MysqldSnapshot {
     const { runningPid: pid, membersPort, certificates, certificateEndsAt, lastEnd } = this.server;
     const { keyring, tablespaces, encryptionError, startupFailure } = this.server;
@@ -174,6 +189,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       membersPort,
       certificates,
       certificateEndsAt,
+      diskProbe: this.diskProbe.status,
       options: this.optionManager.status,
       ...(lastEnd && { lastEnd }),
       refusesWrites: openTerm === undefined ? undefined : this.server.openedReadOnly,

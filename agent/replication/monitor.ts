@@ -6,6 +6,7 @@
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { getErrorMessage } from "../../lib/errorMessage";
+import { WriteProbe } from "../health/writeProbe";
 import type { RaftEvent, RaftTerm } from "../raft/types";
 import { readFreeDiskBytes, probeDiskWrite } from "../store/diskFull";
 import type { ExternalSemiSyncGuard } from "./acknowledgers/guard";
@@ -25,18 +26,11 @@ import {
   type SemiSyncStatus,
 } from "./nudge";
 import type { MysqldServer } from "../mysqld/server";
-import { getMysqlErrorNumber, isMysqldDownError, ER_LOCK_WAIT_TIMEOUT, type SqlRow } from "../mysqld/session";
+import { isMysqldDownError, type SqlRow } from "../mysqld/session";
 import { buildSemiSyncNudgeSql } from "../mysqld/sql";
 import { isSourceOrReplicaCluster } from "../site/rows";
 import { SITE_SESSION_NAME } from "../site/sql";
 
-/** The probe has its own row, so it never waits for a nudge's lock. */
-const PROBE_SLOT = 101;
-/**
- * FLUSH TABLES WITH READ LOCK can block the probe indefinitely, so the probe uses MySQL's shortest lock
- * timeout.
- */
-const SHORT_LOCK_TIMEOUTS = "SET SESSION lock_wait_timeout=1, innodb_lock_wait_timeout=1";
 /** With less free space than this, the next commits will not fit. */
 const MIN_FREE_BYTES = 2 ** 20;
 const DISK_CHECK_INTERVAL_MS = 500;
@@ -49,6 +43,7 @@ const AGENT_PAUSE_MS = 5_000;
 export const CLIENT_HEAD_START_MS = 150;
 
 export class PrimaryHealthMonitor {
+  readonly writeProbe: WriteProbe;
   private term: RaftTerm = 0;
   /** When the probe that has not committed yet was started. */
   private probeAt: number | undefined;
@@ -85,6 +80,7 @@ export class PrimaryHealthMonitor {
     private readonly emit: (event: RaftEvent) => void,
     private readonly guard: Pick<ExternalSemiSyncGuard, "check" | "reset">,
   ) {
+    this.writeProbe = new WriteProbe(server);
     this.blockedWrites = new BlockedWritesWatcher(server, (by) =>
       this.emit({ type: "blocked", term: this.term, by }),
     );
@@ -156,8 +152,7 @@ export class PrimaryHealthMonitor {
     this.isOpen = false;
     this.blockedWrites.reset();
     this.guard.reset();
-    if (this.probeAt !== undefined)
-      this.server.session("probe").abort(new Error("this member is no longer the primary"));
+    this.writeProbe.stop();
     this.probeAt = undefined;
     // The site session could reopen a mysqld that is being fenced.
     if (isSourceOrReplicaCluster(this.server))
@@ -309,23 +304,18 @@ export class PrimaryHealthMonitor {
     )
       return;
     this.probedAt = this.probeAt = now;
-    void this.writeProbe(now).finally(() => (this.probeAt = undefined));
+    void this.runProbe(now).finally(() => (this.probeAt = undefined));
   }
 
   /**
-   * Never rejects. A client's lock that blocks the probe is not a stall. The disk is then tested with a file
-   * instead, because the lock may itself be waiting for a commit that hangs on the disk.
+   * Never rejects. A probe that fails or that a client's lock blocks is not a stall, but proves nothing about
+   * the disk either: the lock may itself be waiting for a commit that hangs. The disk is then tested with a file.
    */
-  private async writeProbe(at: number): Promise<void> {
-    let isLocked = false;
-    try {
-      await this.server.session("probe").batch([SHORT_LOCK_TIMEOUTS, buildSemiSyncNudgeSql(PROBE_SLOT)]);
-      this.hasCommitted = true;
-    } catch (error) {
-      isLocked = getMysqlErrorNumber(error) === ER_LOCK_WAIT_TIMEOUT;
-    }
-    this.lockedAt = isLocked ? (this.lockedAt ?? at) : undefined;
-    if (isLocked)
+  private async runProbe(at: number): Promise<void> {
+    const outcome = await this.writeProbe.run();
+    this.lockedAt = outcome === "locked" ? (this.lockedAt ?? at) : undefined;
+    if (outcome === "committed") this.hasCommitted = true;
+    else if (this.isOpen)
       await probeDiskWrite(join(dirname(this.server.options.paths.datadir), "probe")).catch(() => undefined);
   }
 

@@ -11,6 +11,7 @@ import type { UpgradeFinding } from "../../api/wire/upgradeCheck";
 import type { DataVerificationReport, DataVerificationRequest } from "../../api/wire/verification";
 import type { DesiredAccounts } from "../../api/wire/users";
 import { AGENT_PORT } from "../../api/wire/agent";
+import { DISK_TEST_PATH } from "../../api/wire/diskProbe";
 import type { ClusterIntent, IntentResponse } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type {
@@ -80,6 +81,8 @@ export interface AgentClient {
     credentials: AgentTlsCredentials,
     message: SwitchoverRequest,
   ): Promise<SwitchoverResponse>;
+  /** Starts a write test of the member's disk. Its status reports the result. */
+  testDisk(address: AgentAddress, credentials: AgentTlsCredentials): Promise<void>;
   /** Replaces the agent's bundle while mysqld keeps running. @throws with the agent's reason. */
   upgradeAgent(
     address: AgentAddress,
@@ -257,6 +260,10 @@ export class HttpAgentClient implements AgentClient {
     const request = { method: "POST", path: "/v1/transfer", payload, timeoutMs: ACTION_TIMEOUT_MS };
     const { body } = await this.call(address, credentials, request);
     return parseResponse(address, "switchover", () => parseSwitchoverResponse(body));
+  }
+
+  async testDisk(address: AgentAddress, credentials: AgentTlsCredentials): Promise<void> {
+    await this.call(address, credentials, { method: "POST", path: DISK_TEST_PATH });
   }
 
   async upgradeAgent(

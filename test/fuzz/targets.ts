@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseEncryptionHeader } from "../../agent/binlog/encrypted";
 import { scanBinlogFile } from "../../agent/binlog/scan";
+import { parseDiskCounters } from "../../agent/health/diskIo";
 import { GeneralLogParser } from "../../agent/logs/generalLog";
 import { LineSplitter } from "../../agent/logs/lines";
 import { SlowLogParser } from "../../agent/logs/slowLog";
@@ -268,6 +269,13 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     name: "frames",
     generateInput: createJsonMutator(samples.PEER_FRAME_CORPUS),
     read: asText(parsePeerFrame),
+  },
+  {
+    name: "diskstats",
+    generateInput: createByteMutator([Buffer.from("   7       1 loop1 52 0 2136 9 310 4 9120 77 0 60 86\n")]),
+    read: asText((text) =>
+      assert(Object.values(parseDiskCounters(text, "7:1") ?? {}).every((n) => Number.isFinite(n) && n >= 0)),
+    ),
   },
   { name: "gtids", generateInput: createByteMutator(samples.GTID_SET_CORPUS), read: asText(checkGtidSet) },
   {

@@ -1,7 +1,8 @@
-/** Switches over to the preferred primary. */
+/** Switches over to the preferred primary, or away from a primary whose disk is slow. */
 import { listDeclaredMembers, INSTANCES_GROUP } from "../../../api/kinds/members";
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../../api/kinds/names";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { getInstanceWeight } from "../../../api/plan/groups";
 import { isAnyWindowOpen } from "../../../api/plan/windows";
@@ -10,8 +11,12 @@ import { wasElectedInNextTerm } from "../../core/cluster/members/leadership";
 import type { ReconcileContext } from "../../core/run/context";
 import type { ObservedClusterState } from "../../core/run/observed";
 import { describePendingDisruption } from "../../core/run/pendingEffects";
-import { describeScalingWait } from "../../core/run/status/scaling";
+import { describeScalingWait, isRollingRestartActive } from "../../core/run/status/scaling";
 import { decidePreferredPrimaryStep, type WeightedVoter } from "./decide";
+import { decideSlowDiskStep, findSlowDiskFailbackWait } from "./slowDisk";
+
+/** The primary refuses a target with more lag, because writes would pause for as long. */
+const MAX_TARGET_LAG_MS = 2_000;
 
 /** Runs after the rollout reconciler, whose own switchovers take precedence. */
 export async function reconcilePreferredPrimary(
@@ -19,7 +24,11 @@ export async function reconcilePreferredPrimary(
 ): Promise<Partial<ObservedClusterState>> {
   const { members, now } = context;
   const { leader } = members;
-  if (!leader || !context.cluster.spec.overrides?.some(({ weight }) => weight !== undefined)) return {};
+  if (!leader) return {};
+  // The weights are ignored meanwhile, because the preferred instance's disk may be no faster.
+  const slowDisk = await leaveSlowDisk(context, leader);
+  if (slowDisk) return { slowDisk };
+  if (!context.cluster.spec.overrides?.some(({ weight }) => weight !== undefined)) return {};
   const step = decidePreferredPrimaryStep({
     voters: listWeightedVoters(context),
     leader: leader.name,
@@ -33,8 +42,64 @@ export async function reconcilePreferredPrimary(
   // A user's switchover holds until the next failover. This check needs an API request, so it comes last.
   const manualSwitchover = await findManualSwitchover(context, leader);
   if (manualSwitchover !== undefined) return {};
-  const refusal = await requestSwitchover(context, to);
+  const target = members.answers.find(({ name }) => name === to) ?? { name: to };
+  const wait = findSlowDiskFailbackWait(target, context.cluster.status?.slowDisks ?? [], now.getTime());
+  if (wait) {
+    await requestDiskTest(context, wait.testDiskOf);
+    return { preference: { to, waitsFor: wait.waitsFor } };
+  }
+  const refusal = await requestSwitchover(context, to, `${to} is preferred`);
   return { preference: { to, ...(refusal !== undefined && { waitsFor: refusal }) } };
+}
+
+/** Returns undefined if the primary's disk is not slow. */
+async function leaveSlowDisk(
+  context: ReconcileContext,
+  primary: MemberStatus,
+): Promise<ObservedClusterState["slowDisk"] | undefined> {
+  const step = decideSlowDiskStep({
+    primary,
+    candidates: listSwitchoverCandidates(context),
+    records: context.cluster.status?.slowDisks ?? [],
+    blocker: findSlowDiskBlocker(context),
+    nowMs: context.now.getTime(),
+  });
+  if (step.do === "nothing") return undefined;
+  if (step.do === "record") return { to: step.to, record: step.record };
+  if (step.do === "stay") {
+    await requestDiskTest(context, step.testDiskOf);
+    return { staysBecause: step.because };
+  }
+  const refusal = await requestSwitchover(context, step.to, `the disk of ${primary.name} is slow`);
+  return refusal === undefined ? { to: step.to } : { staysBecause: `it is waiting for ${refusal}` };
+}
+
+/** A corrupt or fenced replica is not ready, and so has a health problem. */
+function listSwitchoverCandidates(context: ReconcileContext): readonly MemberStatus[] {
+  const { answers, leader } = context.members;
+  return listWeightedVoters(context)
+    .filter(({ name, weight, lacks }) => name !== leader?.name && weight > 0 && lacks === undefined)
+    .sort((a, b) => b.weight - a.weight)
+    .flatMap(({ name }) => answers.find((member) => member.name === name) ?? [])
+    .filter(({ lagMs = Infinity }) => lagMs <= MAX_TARGET_LAG_MS);
+}
+
+/** Unlike a preference, a slow disk waits neither for a backup nor for a maintenance window. */
+function findSlowDiskBlocker(context: ReconcileContext): string | undefined {
+  const { failover, group } = context.cluster.spec;
+  if (!failover.auto) return "spec.failover.auto is false";
+  if (group?.writers === "all") return "every member accepts writes";
+  const change = findConflictingChange(context);
+  return change && `it is waiting for ${change}`;
+}
+
+/** A request that fails is repeated by the next reconcile. */
+async function requestDiskTest(context: ReconcileContext, name: string | undefined): Promise<void> {
+  const { credentials, instances = [] } = context.observed;
+  const instance = instances.find((one) => one.name === name);
+  const address = instance && getAgentAddress(context, instance);
+  if (!credentials || !address) return;
+  await context.agents.testDisk(address, credentials).catch(() => undefined);
 }
 
 const toObservation = ({
@@ -58,21 +123,26 @@ const listWeightedVoters = ({ cluster, members }: ReconcileContext): readonly We
     ];
   });
 
-/** Returns a `waitsFor` phrase for work that a switchover must not overlap with. */
+/** Returns a `waitsFor` phrase for work that a return to the preferred primary must not overlap with. */
 function findConflictingWork(context: ReconcileContext): string | undefined {
   const { cluster, observed, now } = context;
   const { maintenance } = cluster.spec;
-  const { operation, exchange, backups, rollout } = observed;
-  if (operation) return `MySQLOperation ${operation.name} to complete`;
-  if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
+  const { backups, rollout } = observed;
+  const change = findConflictingChange(context);
+  if (change !== undefined) return change;
   if (backups?.active !== undefined) return `MySQLBackup ${backups.active} to complete`;
   if (rollout && rollout.outdated.length > 0) return "the rolling restart to complete";
   const isClosed = maintenance?.restarts === "window" && !isAnyWindowOpen(maintenance.windows, now);
-  return (
-    describeScalingWait(context) ??
-    describePendingDisruption(context) ??
-    (isClosed ? "a maintenance window" : undefined)
-  );
+  return isClosed ? "a maintenance window" : undefined;
+}
+
+/** Returns a `waitsFor` phrase for a change that may itself restart members or move the primary. */
+function findConflictingChange(context: ReconcileContext): string | undefined {
+  const { operation, exchange } = context.observed;
+  if (operation) return `MySQLOperation ${operation.name} to complete`;
+  if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
+  if (isRollingRestartActive(context.observed)) return "the rolling restart to complete";
+  return describeScalingWait(context) ?? describePendingDisruption(context);
 }
 
 /** Returns the name of the MySQLOperation that made this member the primary, if any. */
@@ -92,12 +162,16 @@ async function findManualSwitchover(
 }
 
 /** Returns a `waitsFor` phrase if the switchover did not start. */
-async function requestSwitchover(context: ReconcileContext, to: string): Promise<string | undefined> {
+async function requestSwitchover(
+  context: ReconcileContext,
+  to: string,
+  reason: string,
+): Promise<string | undefined> {
   const { credentials, instances = [] } = context.observed;
   const from = instances.find(({ name }) => name === context.members.leader?.name);
   const address = from && getAgentAddress(context, from);
   if (!credentials || !address) return "the primary to become reachable";
-  const wanted = { to, reason: `${to} is preferred`, spare: true };
+  const wanted = { to, reason, spare: true };
   const answer = await context.agents.transfer(address, credentials, wanted).catch(getErrorMessage);
   if (typeof answer === "string") return `the primary to respond (${answer})`;
   return answer.accepted ? undefined : `the primary to accept the switchover (${answer.reason})`;

@@ -1,7 +1,11 @@
 import { MYSQLOPERATION_KIND } from "../../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { Reconciler } from "../../core/run/reconciler";
+import { buildDiskResponsiveConditions, buildSlowDiskStatus } from "./diskStatus";
 import { reconcilePreferredPrimary } from "./reconcile";
+
+/** The interval of the agents' disk probes. */
+const SLOW_DISK_POLL_MS = 5_000;
 
 export const preferredPrimaryReconciler: Reconciler = {
   name: "preference",
@@ -15,10 +19,17 @@ export const preferredPrimaryReconciler: Reconciler = {
   ],
   only: "running",
   reconcile: reconcilePreferredPrimary,
-  events({ observed }) {
+  conditions: buildDiskResponsiveConditions,
+  status: buildSlowDiskStatus,
+  events({ observed, after }) {
+    const { slowDisk } = observed;
+    if (slowDisk?.to !== undefined && !slowDisk.record) {
+      const message = `Switching over to ${slowDisk.to}, because the disk of ${after.primary ?? "the primary"} is slow. Check that volume and its node.`;
+      return [{ reason: "SwitchedOver", message }];
+    }
     const { to, waitsFor } = observed.preference ?? {};
     if (to === undefined || waitsFor !== undefined) return [];
     return [{ reason: "SwitchedOver", message: `Switching over to ${to}, which has the highest weight.` }];
   },
-  comeAgainMs: (_, { preference: found }) => found?.againMs,
+  comeAgainMs: (_, { preference, slowDisk }) => (slowDisk ? SLOW_DISK_POLL_MS : preference?.againMs),
 };

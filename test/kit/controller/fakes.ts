@@ -137,6 +137,10 @@ export class FakeAgents implements AgentClient {
     return this.transferAnswer;
   }
 
+  async testDisk({ host }: AgentAddress) {
+    this.asked.push(`test the disk of ${this.parseInstanceName(host)}`);
+  }
+
   async upgradeAgent({ host }: AgentAddress, _credentials: AgentTlsCredentials, { sha256 }: AgentBundle) {
     this.asked.push(`renew ${this.parseInstanceName(host)} ${sha256}`);
     return { sha256, restarts: true };

@@ -1,6 +1,7 @@
 /**
  * The controller's agent client for a loopback cluster. It sends the real requests to the local processes.
  */
+import { DISK_TEST_PATH } from "../../../api/wire/diskProbe";
 import { getSiteRequestPath } from "../../../api/wire/site";
 import type { AccountsReport } from "../../../api/wire/accountsReport";
 import type { AgentClient } from "../../../lib/agentClient/client";
@@ -38,6 +39,9 @@ export function createLoopbackAgentClient(cluster: LoopbackCluster): AgentClient
       return parseSwitchoverResponse(
         (await findInstance(host).requestAgent("POST", "/v1/transfer", request, 70_000)).body,
       );
+    },
+    async testDisk({ host }) {
+      await findInstance(host).requestAgent("POST", DISK_TEST_PATH);
     },
     async restore({ host }, _credentials, request) {
       const { status, body } = await findInstance(host).requestAgent("POST", "/v1/restore", request, 60_000);
