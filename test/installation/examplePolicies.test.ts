@@ -8,6 +8,8 @@ import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
 import { buildArchiverDeployment } from "../../capabilities/backup/archive/deployment";
+import { buildProxyDaemonSet } from "../../capabilities/network/proxy/daemonSet";
+import { haproxyKind } from "../../capabilities/network/proxy/haproxy/pod";
 import type { HttpKubeClient } from "../../lib/kube/client";
 import type { KubeObject } from "../../lib/kube/objects";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
@@ -211,6 +213,17 @@ test("the archive Deployment is allowed, but not with a hostPath volume", async 
   const text = JSON.stringify(made).replace(/\{"name":"store","nfs":.*?\}\}/, JSON.stringify(files));
   expect(await dryRunAs(CONTROLLER, "create", JSON.parse(text) as object)).toContain(
     "may not mount hostPath volumes",
+  );
+});
+
+test("the proxy DaemonSet is allowed, but not with a host's network", async () => {
+  const certificate = { digest: "", isOthers: false, hasRsaKey: false };
+  const input = { cluster: buildSampleCluster(), clusterId: "id", proxy: {}, kind: haproxyKind, certificate };
+  const made = buildProxyDaemonSet(input, SAMPLE_CONTROLLER_SETTINGS);
+  expect(await dryRunAs(CONTROLLER, "create", made)).toBe("accepted");
+  const text = JSON.stringify(made).replace('"nodeSelector":', '"hostNetwork":true,"nodeSelector":');
+  expect(await dryRunAs(CONTROLLER, "create", JSON.parse(text) as object)).toContain(
+    "may not use host namespaces",
   );
 });
 

@@ -1,0 +1,203 @@
+import type { V1DaemonSetStatus, V1PodDisruptionBudget, V1Service } from "@kubernetes/client-node";
+import { beforeEach, describe, expect, test } from "vitest";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { KubeObject, Pod, TypedKubeObject } from "../../../lib/kube/objects";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import type { ProxyDaemonSet, ProxyDeployment } from "../../core/run/proxies";
+import { countNodesWithReadyProxy } from "./daemonSet";
+import { buildProxyPodLabels } from "./deployment";
+import { PROXY_REMOVAL_DELAY_MS } from "./reconcile";
+
+const SHARED = { proxy: { type: "haproxy" } } as const;
+const PER_NODE = { proxy: { type: "haproxy", placement: "perNode" } } as const;
+const LOCAL = { proxy: { ...PER_NODE.proxy, service: { internalTrafficPolicy: "Local" } } } as const;
+
+let w: ClusterTestHarness;
+beforeEach(() => void (w = new ClusterTestHarness()));
+
+const findDaemonSet = () => w.kube.find<ProxyDaemonSet>("DaemonSet retail/shop-proxy");
+const findDeployment = () => w.kube.find<ProxyDeployment>("Deployment retail/shop-proxy");
+const readService = (name = "shop-proxy") =>
+  w.kube.find<TypedKubeObject<V1Service>>(`Service retail/${name}`)?.spec;
+const readBudgetSelector = () =>
+  w.kube.find<TypedKubeObject<V1PodDisruptionBudget>>("PodDisruptionBudget retail/shop-proxy")?.spec
+    ?.selector;
+const listProxyKinds = (): string[] =>
+  [...w.kube.objects.values()]
+    .flatMap(({ kind, metadata }) => (metadata.name === "shop-proxy" ? [kind] : []))
+    .sort();
+
+async function applySpec(spec: MySQLClusterSpec): Promise<void> {
+  w.applySpec(spec);
+  await w.run();
+}
+
+async function setReadyNodes(numberReady: number, desiredNumberScheduled = 3): Promise<void> {
+  const status = { observedGeneration: 1, numberReady, desiredNumberScheduled };
+  w.kube.put({ ...findDaemonSet(), status } as KubeObject);
+  await w.run();
+}
+
+async function setReadyReplicas(readyReplicas: number): Promise<void> {
+  w.kube.put({ ...findDeployment(), status: { readyReplicas } } as KubeObject);
+  await w.run();
+}
+
+async function startProxies(spec: MySQLClusterSpec): Promise<void> {
+  await w.createReadyCluster();
+  await applySpec(spec);
+  await (findDaemonSet() ? setReadyNodes(3) : setReadyReplicas(2));
+}
+
+const buildPod = (nodeName: string, metadata: object = {}, status?: object): Pod =>
+  ({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: {
+      name: `shop-proxy-${nodeName}`,
+      namespace: "retail",
+      labels: buildProxyPodLabels("shop"),
+      ownerReferences: [{ kind: "DaemonSet" }],
+      ...metadata,
+    },
+    spec: { nodeName },
+    status: status ?? { conditions: [{ type: "Ready", status: "True" }] },
+  }) as unknown as Pod;
+
+test("per-node proxies surge during updates, and are not confined to the members' nodes", async () => {
+  const tolerations = [{ key: "database", operator: "Exists" }] as const;
+  await w.createReadyCluster({ ...PER_NODE, pod: { nodeSelector: { pool: "database" }, tolerations } });
+  const { updateStrategy, template } = findDaemonSet()!.spec!;
+  expect(updateStrategy?.rollingUpdate).toEqual({ maxSurge: "10%", maxUnavailable: 0 });
+  expect(template.spec?.nodeSelector).toEqual({ "kubernetes.io/os": "linux" });
+  expect(template.spec?.tolerations).toEqual(tolerations);
+  expect(template.metadata?.labels).toMatchObject(readService()!.selector!);
+});
+
+test("clients are routed to their own node's proxy once one proxy is ready", async () => {
+  await w.createReadyCluster();
+  await applySpec({ ...PER_NODE, networkPolicy: {} });
+  expect(readService("shop")?.externalName).toMatch(/^shop-primary\./);
+  await setReadyNodes(1);
+  expect(readService("shop")?.externalName).toMatch(/^shop-proxy\./);
+  expect(readService()).toMatchObject({
+    trafficDistribution: "PreferSameNode",
+    internalTrafficPolicy: "Cluster",
+  });
+  expect(listProxyKinds()).toEqual(["DaemonSet", "NetworkPolicy", "Service"]);
+  expect(w.cluster().status?.proxy).toEqual({ instances: 3, ready: 1, routing: "PreferSameNode" });
+});
+
+test("the policy Local applies only while every selected node has a ready proxy", async () => {
+  await w.createReadyCluster();
+  await applySpec(LOCAL);
+  expect(readService()?.internalTrafficPolicy).toBe("Cluster");
+  for (const [ready, nodes, routing] of [
+    [0, 0, "Cluster"],
+    [2, 3, "Cluster"],
+    [3, 3, "Local"],
+    [3, 4, "Cluster"],
+    [4, 4, "Local"],
+  ] as const) {
+    await setReadyNodes(ready, nodes);
+    expect(readService()?.internalTrafficPolicy).toBe(routing);
+    expect(readService()?.trafficDistribution).toBeUndefined();
+    expect(w.cluster().status?.proxy).toEqual({ instances: nodes, ready, routing });
+  }
+});
+
+test.each<{ name: string; status: Partial<V1DaemonSetStatus>; pods: Pod[]; ready: number }>([
+  { name: "a ready replacement of a pod that is shutting down", status: {}, pods: [buildPod("b")], ready: 2 },
+  { name: "no second pod on one node", status: {}, pods: [buildPod("a")], ready: 1 },
+  { name: "no terminating pod", status: {}, pods: [buildPod("b", { deletionTimestamp: "x" })], ready: 1 },
+  { name: "no unready pod", status: {}, pods: [buildPod("b", {}, {})], ready: 1 },
+  {
+    name: "no pod of the Deployment",
+    status: {},
+    pods: [buildPod("b", { ownerReferences: [{ kind: "ReplicaSet" }] })],
+    ready: 1,
+  },
+  {
+    name: "no pod on an unselected node",
+    status: { numberMisscheduled: 1 },
+    pods: [buildPod("c")],
+    ready: 1,
+  },
+])("the number of nodes with a ready proxy includes $name", ({ status, pods, ready }) => {
+  const daemonSet = { status: { desiredNumberScheduled: 2, numberReady: 1, ...status } } as ProxyDaemonSet;
+  expect(countNodesWithReadyProxy(daemonSet, [buildPod("a"), ...pods])).toBe(ready);
+});
+
+describe("changing the placement", () => {
+  test("keeps the Deployment unchanged until every node has a ready proxy", async () => {
+    await startProxies(SHARED);
+    const before = findDeployment();
+    await applySpec(PER_NODE);
+    expect(w.condition("Available").status).toBe("True");
+    await setReadyNodes(2);
+    expect(findDeployment()).toEqual(before);
+    expect(readBudgetSelector()?.matchExpressions).toEqual([
+      { key: "pod-template-hash", operator: "Exists" },
+    ]);
+    await setReadyNodes(3);
+    expect(listProxyKinds()).toEqual(["DaemonSet", "Service"]);
+  });
+
+  test("keeps the DaemonSet until the Deployment is ready, and stops local routing first", async () => {
+    await startProxies(LOCAL);
+    await applySpec(SHARED);
+    expect(readService()?.internalTrafficPolicy).toBeUndefined();
+    expect(w.condition("Available").status).toBe("True");
+    await setReadyReplicas(1);
+    expect(findDaemonSet()).toBeDefined();
+    await setReadyReplicas(2);
+    await w.run();
+    expect(listProxyKinds()).toEqual(["Deployment", "PodDisruptionBudget", "Service"]);
+    expect(readBudgetSelector()?.matchExpressions).toBeUndefined();
+    expect(w.cluster().status?.proxy).toEqual({ instances: 2, ready: 2 });
+  });
+
+  test("is reported if it selects no node, and can be reverted without replacing a proxy", async () => {
+    await startProxies(SHARED);
+    const before = findDeployment();
+    await applySpec(PER_NODE);
+    await setReadyNodes(0, 0);
+    expect(w.condition("Stalled")).toMatchObject({
+      reason: "Unschedulable",
+      message: expect.stringMatching(/no node matches .* The running proxies are not affected/),
+    });
+    await applySpec(SHARED);
+    expect(findDeployment()).toEqual(before);
+    expect(findDaemonSet()).toBeUndefined();
+  });
+});
+
+test("a proxy that cannot start on one node is reported although newer pods run", async () => {
+  await startProxies(PER_NODE);
+  const conditions = [{ type: "PodScheduled", status: "False", message: "1 Insufficient cpu" }];
+  w.kube.put(buildPod("a", { creationTimestamp: "2026-11-20T00:00:00Z" }, { conditions }));
+  w.kube.put(buildPod("b", { creationTimestamp: "2026-11-21T00:00:00Z" }));
+  await setReadyNodes(2);
+  expect(w.condition("Stalled").message).toContain("1 Insufficient cpu");
+});
+
+test("stopping the cluster deletes the DaemonSet, and starting it creates it again", async () => {
+  await startProxies(PER_NODE);
+  await applySpec({ ...PER_NODE, stopped: true });
+  await w.run();
+  expect(listProxyKinds()).toEqual(["Service"]);
+  expect(w.cluster().status?.proxy).toMatchObject({ instances: 0, ready: 0 });
+  await applySpec(PER_NODE);
+  expect(listProxyKinds()).toEqual(["DaemonSet", "Service"]);
+});
+
+test("disabled per-node proxies keep their Service and NetworkPolicy until they are deleted", async () => {
+  await startProxies({ ...PER_NODE, networkPolicy: {} });
+  await applySpec({ proxy: { ...PER_NODE.proxy, type: "none" }, networkPolicy: {} });
+  expect(readService("shop")?.externalName).toMatch(/^shop-primary\./);
+  expect(listProxyKinds()).toEqual(["DaemonSet", "NetworkPolicy", "Service"]);
+  w.nowMs += PROXY_REMOVAL_DELAY_MS;
+  await w.run();
+  await w.run();
+  expect(listProxyKinds()).toEqual([]);
+});
