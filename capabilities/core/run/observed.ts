@@ -149,6 +149,15 @@ export interface ObservedClusterState {
     /** The requeue delay. */
     readonly againMs?: number;
   };
+  /** Present while the primary's disk is slow. */
+  readonly slowDisk: {
+    /** The target of the switchover. */
+    readonly to?: string;
+    /** The attempt that must be stored first. Without it, this reconcile has requested the switchover. */
+    readonly record?: NonNullable<NonNullable<MySQLCluster["status"]>["slowDisks"]>[number];
+    /** A clause that says why there is no switchover. */
+    readonly staysBecause?: string;
+  };
   readonly proxies: {
     readonly wanted: number;
     /** The number of proxies of the requested placement that accept connections. */
