@@ -23,7 +23,7 @@ import {
   parseLoginUsername,
   isTlsRequest,
 } from "./packets";
-import { readSocketBytes } from "./readSocketBytes";
+import { readSocketBytes } from "../../lib/readSocketBytes";
 import { answerHandshakeQuery, type EmulatedMysqlServer } from "./statements";
 
 /** MySQL's error number for a failed login. */
