@@ -8,8 +8,10 @@ import { deleteIfOwnedByCluster, type DependentPods } from "../../../lib/kube/fo
 import {
   areProxiesEnabledOrPresent,
   isMainServiceRoutedToProxies,
-  readProxyDeployment,
+  hasReadyProxy,
+  readProxyWorkloads,
 } from "../../core/run/proxies";
+import { withProxyRouting } from "../proxy/routing";
 import { buildClusterServices } from "./services";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
 import { resourceNames } from "../../../api/kinds/names";
@@ -28,7 +30,7 @@ export async function reconcileServices(context: ReconcileContext): Promise<Part
     wanted.map(({ metadata }) => metadata.name),
   );
   await pruneSecondFamilySlices(context);
-  const foreign = await context.applier.applyAll(wanted, {
+  const foreign = await context.applier.applyAll(await withProxyRouting(context, wanted), {
     dependents: createDependentsLookup(context.name, pools),
   });
   return appendNameConflicts(context, foreign);
@@ -40,7 +42,7 @@ export async function reconcileServices(context: ReconcileContext): Promise<Part
  */
 async function chooseMainServiceTarget(context: ReconcileContext): Promise<"primary" | "proxy"> {
   if (!hasProxy(context.cluster.spec)) return "primary";
-  if (((await readProxyDeployment(context))?.status?.readyReplicas ?? 0) > 0) return "proxy";
+  if (hasReadyProxy(await readProxyWorkloads(context))) return "proxy";
   return (await isMainServiceRoutedToProxies(context)) ? "proxy" : "primary";
 }
 
