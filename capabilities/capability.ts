@@ -10,6 +10,7 @@ import type { PackageConfigMapManager } from "./core/bundles/packageConfigMaps";
 import type { CacheReader, ClusterLookup } from "./core/run/clusterLookup";
 import type { ControllerMetrics, ControllerMetricSources } from "./core/run/metrics";
 import type { Reconciler } from "./core/run/reconciler";
+import type { MysqlProbe } from "./network/services/mysqlProbe";
 import type { Watch } from "./watching";
 
 export interface CapabilityDefinition {
@@ -52,6 +53,8 @@ export interface BackgroundReconciler {
 export interface CapabilityDependencies {
   readonly kube: KubeClient;
   readonly agents: AgentClient;
+  /** Connects to a Service. Absent without a real network, as in tests and RBAC generation. */
+  readonly probeMysql?: MysqlProbe;
   readonly cache: CacheReader;
   readonly clusters: ClusterLookup;
   readonly bundles: PackageConfigMapManager;

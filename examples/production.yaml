@@ -29,7 +29,10 @@ spec:
     topologyKey: topology.kubernetes.io/zone
     terminationGracePeriodSeconds: 300 # enough time to flush 16Gi of dirty pages
   networkPolicy:
-    clients: [{ podSelector: {} }] # the applications of this namespace
+    clients:
+      - podSelector: {} # the applications of this namespace
+      - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: pepr-system } }
+        podSelector: { matchLabels: { app: pepr-porpoise-watcher } } # the controller's probe of the primary Service
   pdb:
     maxUnavailable: 1
   deletion:

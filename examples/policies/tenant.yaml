@@ -68,9 +68,9 @@ spec:
     # Traffic between members: elections, replication, cloning and health checks.
     - from: [{ podSelector: { matchExpressions: [{ key: porpoise.dev/cluster, operator: Exists }] } }]
       ports: [{ port: 3306 }, { port: 33062 }, { port: 9443 }, { port: 8080 }]
-    # The controller.
+    # The controller. Port 3306 is optional: it lets the controller probe the primary Service.
     - from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: pepr-system } } }]
-      ports: [{ port: 9443 }, { port: 8080 }]
+      ports: [{ port: 9443 }, { port: 8080 }, { port: 3306 }]
     # The namespace in which Prometheus runs.
     - from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
       ports: [{ port: 8080 }]

@@ -17,6 +17,7 @@ import type {
   CapabilityDependencies,
   CapabilityRuntime,
 } from "../../capability";
+import { probeMysql } from "../../network/services/mysqlProbe";
 import {
   readAgentBundle,
   readLivenessLimits,
@@ -136,6 +137,7 @@ function createDependencies(
     bundles,
     settings,
     agents: new HttpAgentClient(),
+    probeMysql,
     clusters: new ClusterLookup(kube, cache),
     hasRecordChanged: createStatusUpdateFilter(),
     now: () => new Date(),

@@ -4,6 +4,7 @@ import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
 import { getServiceMysqlPort, hasBinlogService, SERVICE_DEFINITIONS } from "../../../api/plan/services";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { formatTermPhrase } from "../../core/cluster/members/leadership";
+import { getQueueKey } from "../../core/run/dependencies";
 import type { Reconciler } from "../../core/run/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
 import {
@@ -13,6 +14,8 @@ import {
   type ConditionFinding,
 } from "../../core/run/status/facts";
 import { reconcileEndpoints } from "./primaryEndpoint";
+import type { PrimaryProber } from "./primaryProber";
+import { buildPrimaryProbeRequest, buildPrimaryReachableConditions } from "./primaryReachable";
 import { reconcileServices } from "./reconcile";
 
 export const servicesReconciler: Reconciler = {
@@ -62,17 +65,32 @@ export const servicesReconciler: Reconciler = {
   },
 };
 
-/** Runs after the members reconciler, which learns from the agents who the primary is. */
-export const endpointsReconciler: Reconciler = {
+/**
+ * Runs after the members reconciler, which learns from the agents who the primary is. Without a prober, the
+ * Service is not probed.
+ */
+export const createEndpointsReconciler = (prober?: PrimaryProber): Reconciler => ({
   name: "endpoints",
-  reconcile: reconcileEndpoints,
-  conditions: (facts) => reportUnpublishedPrimary(facts),
+  async reconcile(context) {
+    const found = await reconcileEndpoints(context);
+    if (!prober) return found;
+    const key = getQueueKey(context.cluster);
+    // Available already reports a Service that does not route to the primary.
+    const request = found.unpublished === undefined ? await buildPrimaryProbeRequest(context) : undefined;
+    if (!request) prober.forget(key);
+    const primaryProbe = request && prober.observe(key, request);
+    return { ...found, ...(primaryProbe && { primaryProbe }) };
+  },
+  conditions: (facts) => [...reportUnpublishedPrimary(facts), ...buildPrimaryReachableConditions(facts)],
   // No watch reports when the Service starts routing to a new primary, so the reconciler polls.
   comeAgainMs: (after) =>
     after.phase === "Ready" && findClusterCondition(after, "Available")?.reason === "NotPublished"
       ? REQUEUE_DEGRADED_MS
       : undefined,
-};
+  hold: async ({ key }) => void prober?.forget(key),
+});
+
+export const endpointsReconciler = createEndpointsReconciler();
 
 /** Reports a primary that clients cannot reach. A cluster that is starting stays "Stopped" until they can. */
 function reportUnpublishedPrimary({
