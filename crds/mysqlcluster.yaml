@@ -3224,6 +3224,20 @@ spec:
                   type: string
                   format: date-time
                   description: Time at which the controller first saw that the cluster has no primary. Absent while it has one.
+                slowDisks:
+                  type: array
+                  maxItems: 16
+                  description: The latest automatic switchover away from each instance whose disk was slow, newest first.
+                  items:
+                    type: object
+                    required: [instance, at, term, operationsPerSecond, bytesPerSecond]
+                    properties:
+                      instance: { type: string, maxLength: 64, description: The primary whose disk was slow. }
+                      at: { type: string, format: date-time, description: Time at which the attempt began. }
+                      term: { type: integer, format: int64, description: The term of that primary. }
+                      operationsPerSecond:
+                        { type: integer, format: int64, description: Reads and writes that the slow disk completed. }
+                      bytesPerSecond: { type: integer, format: int64, description: Bytes that the slow disk transferred. }
                 lastFailover:
                   type: object
                   description: The most recent failover or switchover.

@@ -14,7 +14,12 @@ import type { ReplicaDrain } from "../drain/replicaDrain";
 import { readPrivateMemoryBytes, type HostStats } from "../hostStats";
 import type { AuthCacheWarmerPort } from "../users/logins/authCacheWarmer";
 import type { UpgradeChecker } from "../mysqld/upgradeCheck";
-import type { DeclaredAccountsPort, SiteSwitchoverPort, DataVerificationPort } from "../replication/control";
+import type {
+  DeclaredAccountsPort,
+  DiskTestPort,
+  SiteSwitchoverPort,
+  DataVerificationPort,
+} from "../replication/control";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { CertificateSource } from "../peers";
 import type { EndpointPublisher, PrimaryServiceWatcher, ProxyRouteNotifier } from "../publish";
@@ -40,6 +45,7 @@ export interface AgentApiDependencies {
     AuthCacheWarmerPort &
     UpgradeChecker &
     SiteSwitchoverPort &
+    DiskTestPort &
     DataVerificationPort;
   readonly intents: IntentStore;
   readonly hostStats: HostStats;
@@ -153,6 +159,7 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
     },
     recover: (body) => dependencies.recovery.handle(body),
     restore: (body) => dependencies.restoring.handle(body),
+    testDisk: () => dependencies.mysql.testDisk(),
     verify: (body) => dependencies.verification.handle(body),
     async checksum(body) {
       const answer = await handleChecksumRequest(dependencies.mysql.tables, body);

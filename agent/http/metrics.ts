@@ -76,6 +76,7 @@ function addGauges(registry: Registry, source: AgentMetricsSource): void {
     () => source.status().group?.certifying,
   );
   addStandbyGauges(gauge, source);
+  addProbeGauges(gauge, source);
   gauge("connections_used_up", "1 if clients are rejected because max_connections has been reached", () =>
     Number(source.status().crowd !== undefined),
   );
@@ -127,6 +128,22 @@ function addStandbyGauges(
     "Number of transactions received from the source but not yet applied",
     () => following()?.backlog,
   );
+}
+
+function addProbeGauges(
+  gauge: (name: string, help: string, read: () => number | undefined) => void,
+  source: AgentMetricsSource,
+): void {
+  gauge("disk_fsync_seconds", "Median latency of the recent fsync probes of the data volume", () =>
+    seconds(source.status().diskProbe?.fsyncMs),
+  );
+  gauge("commit_latency_seconds", "Time that the primary's latest write probe took to commit", () =>
+    seconds(source.status().writeProbe?.latencyMs),
+  );
+  gauge("write_probe_failing", "1 if the primary's write probe keeps failing with an error", () => {
+    const { writeProbe } = source.status();
+    return writeProbe && Number(writeProbe.error !== undefined);
+  });
 }
 
 /** The values come from mysqld and reset when it restarts, as Prometheus expects of a counter. */

@@ -82,6 +82,8 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     lastWritable: history.lastWritable,
     discarded: history.discarded,
     disk: input.disk,
+    diskProbe: snapshot.diskProbe,
+    writeProbe: snapshot.writeProbe,
     lastEnd: snapshot.lastEnd,
     pid: { mysqld: snapshot.pid, agent: input.pid },
     rssBytes: { agent: input.rssBytes, supervisor: input.supervisorRssBytes },

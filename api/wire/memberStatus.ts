@@ -1,6 +1,7 @@
 /** The response to GET /v1/status: a member's state as its own agent sees it. */
 import { fallback } from "valibot";
 import { CORRUPTION_SCHEMA } from "./corruption";
+import { DISK_PROBE_SCHEMA, WRITE_PROBE_SCHEMA } from "./diskProbe";
 import type { DesiredMemberRole } from "./intent";
 import { MEMORY_SUSPECT_SCHEMA } from "./memorySuspect";
 import { SITE_STATUS_SCHEMA } from "./site";
@@ -294,6 +295,10 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
       logBytes: maybe(numberSchema),
     }),
   ),
+  /** Set while mysqld runs. Older agents omit this. */
+  diskProbe: maybe(DISK_PROBE_SCHEMA),
+  /** On a writable primary. Older agents omit this. */
+  writeProbe: maybe(WRITE_PROBE_SCHEMA),
   /** The last unexpected exit of mysqld, with its last errors. Older releases omit this. */
   lastEnd: maybe(
     objectSchema({

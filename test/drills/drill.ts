@@ -43,6 +43,8 @@ export interface Drill {
   readonly hasSecondSite?: boolean;
   /** The drill disrupts the operator. It runs alone, and the operator's alerts count too. */
   readonly disruptsOperator?: boolean;
+  /** The drill disconnects one of the nodes that all drills share, so it runs alone. */
+  readonly takesNodeDown?: boolean;
 }
 
 export const listExpectedAlerts = ({ alerts }: DrillStage, instances: InstanceCount): readonly string[] =>

@@ -120,7 +120,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   preference: {
     after: ["backups", "rollout"],
     reads: ["credentials", "instances", "exchange", "operation", "backups", "retirement", "rollout"],
-    writes: ["preference"],
+    writes: ["preference", "slowDisk"],
   },
   stop: { after: ["operations"], reads: ["instances"], writes: ["stop"] },
 });

@@ -3,6 +3,7 @@ import type { Drill } from "../drill";
 import { ACCOUNT_DRILLS } from "./accounts";
 import { BACKUP_DRILLS } from "./backups";
 import { EXHAUSTED_RESOURCE_DRILLS } from "./exhaustedResources";
+import { HANGING_CLIENTS_DRILL } from "./hangingClients";
 import { LOST_MEMBER_DRILLS } from "./lostMembers";
 import { PLANNED_CHANGE_DRILLS } from "./plannedChanges";
 import { RETURNING_OBJECT_DRILLS } from "./returningObjects";
@@ -14,6 +15,7 @@ export const DRILLS: readonly Drill[] = [
   ...EXHAUSTED_RESOURCE_DRILLS,
   ...SITE_DRILLS,
   ...LOST_MEMBER_DRILLS,
+  HANGING_CLIENTS_DRILL,
   ...SESSION_DRILLS,
   ...PLANNED_CHANGE_DRILLS,
   ...ACCOUNT_DRILLS,
