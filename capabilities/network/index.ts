@@ -2,14 +2,15 @@ import type { CapabilityDefinition } from "../capability";
 import { binlogGatewayReconciler } from "./binlog/reconciler";
 import { createProxyReconciler } from "./proxy/reconciler";
 import { StaleEndpointRemover } from "./services/staleEndpointRemover";
-import { endpointsReconciler, servicesReconciler } from "./services/reconciler";
+import { PrimaryProber } from "./services/primaryProber";
+import { createEndpointsReconciler, servicesReconciler } from "./services/reconciler";
 import { watchOwned } from "../watching";
 import { networkPolicyReconciler } from "./policy/reconciler";
 
 export const networkCapability: CapabilityDefinition = {
   name: "network",
   description: "Manages Services, endpoints, proxies and network policies",
-  setUp({ cache, kube, log }) {
+  setUp({ cache, kube, log, probeMysql, enqueue, now }) {
     const deadEndpoints = new StaleEndpointRemover({ cache, kube, log });
     return {
       watches: [
@@ -23,7 +24,7 @@ export const networkCapability: CapabilityDefinition = {
       reconcilers: [
         servicesReconciler,
         networkPolicyReconciler,
-        endpointsReconciler,
+        createEndpointsReconciler(probeMysql && new PrimaryProber({ probe: probeMysql, enqueue, now })),
         createProxyReconciler(),
         binlogGatewayReconciler,
       ],

@@ -178,6 +178,10 @@ export interface ObservedClusterState {
   readonly resizes: readonly { readonly name: string; readonly waitsFor: string }[];
   /** The API server's error, if the primary could not be published in its Service. */
   readonly unpublished: string;
+  /** The latest result of connecting to the current primary through its Service. */
+  readonly primaryProbe:
+    | { readonly isReachable: true; readonly loginError?: string }
+    | { readonly isReachable: false; readonly error: string };
   /** Why a switchover between clusters is not proceeding although both specs request it, as a sentence. */
   readonly siteChange: string;
   /** Why this cluster cannot replicate from the other until a user intervenes, with the remedy. */
