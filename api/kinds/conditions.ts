@@ -35,6 +35,7 @@ export const CONDITION_REASONS = {
     "Stopped",
     "Restarting",
   ],
+  PrimaryReachable: ["ServiceUnreachable", "NeverReached", "ProbeDisabled"],
   FaultTolerant: [
     "NoSpareVoter",
     "TwoVoters",
@@ -101,6 +102,7 @@ export const CONDITIONS_BY_KIND = {
   MySQLCluster: [
     "Ready",
     "Available",
+    "PrimaryReachable",
     "FaultTolerant",
     "Replicating",
     "ConfigApplied",

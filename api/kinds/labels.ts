@@ -34,6 +34,8 @@ export const ANNOTATION = {
   allowedMemoryLimit: "porpoise.dev/allowed-memory-limit",
   allow: "porpoise.dev/allow",
   quiet: "porpoise.dev/quiet",
+  /** "true" on a MySQLCluster: the controller does not probe its primary Service. */
+  skipPrimaryProbe: "porpoise.dev/skip-primary-probe",
   requestedBy: "porpoise.dev/requested-by",
   /** On an operation, backup or restore: its original identity and outcome (api/wire/recordAnnotation.ts). */
   record: "porpoise.dev/record",

@@ -67,7 +67,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     writes: ["volumes", "exchanged", "growsWhileHeld"],
   },
   certified: { after: ["members"], reads: ["tls", "instances"], writes: ["rotation", "certified"] },
-  endpoints: { after: ["members"], reads: ["instances"], writes: ["unpublished"] },
+  endpoints: { after: ["members"], reads: ["instances"], writes: ["unpublished", "primaryProbe"] },
   declared: { after: ["members"], reads: ["applicationHost", "credentials", "instances", "site"] },
   filling: { after: ["templates"], reads: ["instances"], writes: ["filling"] },
   upgradeCheck: {
