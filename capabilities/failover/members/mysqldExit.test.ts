@@ -1,22 +1,48 @@
 import { expect, test } from "vitest";
-import type { ClusterStatusChange } from "../../core/run/reconciler";
-import { membersReconciler } from "./reconciler";
+import { OUT_OF_MEMORY_EXIT } from "../../../api/wire/startFailure";
+import { buildMysqldExitEvents, getLastMysqldExit } from "./mysqldExit";
 
-const shop0 = { name: "shop-0", role: "replica", ready: true } as const;
-const lastEnd = {
-  at: "2026-11-21T12:00:00Z",
-  how: "exited unexpectedly: SIGSEGV",
-  errors: ["[ERROR] a", "[ERROR] b"],
-};
-const buildEvents = (before: object | undefined, after: object): unknown =>
-  membersReconciler.events?.({
-    before: before && { members: [before] },
-    after: { phase: "Ready", members: [after] },
-  } as ClusterStatusChange);
+const GIB = 2 ** 30;
+const at = "2026-12-21T14:07:16.000Z";
+const suspect = { account: "app", digest: "0a1b", statement: "SELECT JSON_ARRAYAGG ( `v` ) FROM `o` " };
+const OOM_KILL = { ...OUT_OF_MEMORY_EXIT, suspect };
 
-test("reports an unexpected mysqld exit once, with its last errors", () => {
-  const message = "mysqld on shop-0 exited unexpectedly: SIGSEGV. Last errors: [ERROR] a | [ERROR] b";
-  expect(buildEvents(shop0, { ...shop0, lastEnd })).toEqual([{ reason: "MysqldEnded", message }]);
-  expect(buildEvents({ ...shop0, lastEnd }, { ...shop0, lastEnd })).toEqual([]);
-  expect(buildEvents(undefined, { ...shop0, lastEnd })).toEqual([]);
+function reportExit(exit: object, pod: object = {}, options: object = {}) {
+  const instance = {
+    name: "shop-0",
+    member: { lastEnd: { at, how: "was terminated", errors: [], ...exit } },
+    pod: { memoryBytes: GIB, ...pod },
+    target: { options: { innodb_buffer_pool_size: "512M", ...options } },
+  };
+  const lastEnd = getLastMysqldExit(instance as never, { cluster: {} } as never);
+  const [event] = buildMysqldExitEvents({
+    before: { members: [{ name: "shop-0" }] },
+    after: { members: [{ name: "shop-0", lastEnd }] },
+    observed: { instances: [instance] },
+  } as never);
+  return { lastEnd, message: event?.message };
+}
+
+test.each([
+  ["mysqld", OOM_KILL, {}],
+  ["the whole container", { suspect }, { oomKill: { at } }],
+])("after an OOM kill of %s, the event names the statement and recommends a limit", (_, exit, pod) => {
+  expect(reportExit(exit, pod).message).toBe(
+    "mysqld on shop-0 ran out of memory and was killed by the kernel (OOM kill). The likely cause is a statement of the account app with the digest 0a1b (SELECT JSON_ARRAYAGG ( `v` ) FROM `o`). To make MySQL disconnect such a session instead, set spec.config.connection_memory_limit to 16M. If it needs the memory, raise spec.resources.limits.memory.",
+  );
+});
+
+test.each([
+  ["an idle session", { suspect: { account: "app" } }, {}, "a session of the account app. To make"],
+  ["a limit that is too high", {}, { connection_memory_limit: "1G" }, "connection_memory_limit to 16M"],
+  ["a limit that did not help", {}, { connection_memory_limit: "16M" }, "did not stop it"],
+  ["no suspect", { suspect: undefined }, {}, "(OOM kill). Raise spec.resources.limits.memory"],
+])("the event for an OOM kill accounts for %s", (...[, exit, options, expected]) => {
+  expect(reportExit({ ...OOM_KILL, ...exit }, {}, options).message).toContain(expected);
+});
+
+test("no client is blamed for an exit that was not an OOM kill", () => {
+  const { lastEnd, message } = reportExit({ suspect });
+  expect(lastEnd?.suspect).toBeUndefined();
+  expect(message).toBe("mysqld on shop-0 was terminated. It logged no errors just before.");
 });

@@ -1,8 +1,17 @@
 /** Incidents in which MySQL runs out of memory or disk space. */
 import { expect } from "vitest";
+import { resourceNames } from "../../../api/kinds/names";
 import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/csi";
 import { fillVolume } from "../../../sandbox/faults";
-import { readInstancePods } from "../../kit/cluster/read";
+import { connectWithCredentials, readApplicationCredentials } from "../../kit/clients/access";
+import {
+  readCluster,
+  readClusterEvents,
+  readInstancePods,
+  readMemberStatus,
+  readServiceIp,
+} from "../../kit/cluster/read";
+import { createMemoryHungryTable, MEMORY_HUNGRY_QUERY } from "../../kit/clients/memoryHungryQuery";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
 import { BASE_SPEC } from "../drillCluster";
@@ -17,13 +26,60 @@ async function runMemoryHungryClient(drill: DrillContext): Promise<void> {
   await connection.end();
 }
 
-const crashUntilAlerted = (drill: DrillContext): Promise<void> =>
+const crashUntilAlerted = (drill: DrillContext, crash = runMemoryHungryClient): Promise<void> =>
   drill.waitUntil("repeated crashes to be noticed", async () => {
     const alert = `ALERTS{namespace="${drill.namespace}",alertname="PorpoiseMemberRestarting"}`;
     if ((await drill.prometheus.queryInstant(alert)).length > 0) return true;
-    await runMemoryHungryClient(drill).catch((error: unknown) => drill.log(String(error)));
+    await crash(drill).catch((error: unknown) => drill.log(String(error)));
     return false;
   });
+
+/** Connects through the primary Service, so that each retry reaches the next primary. */
+async function runMemoryHungryQuery(drill: DrillContext): Promise<void> {
+  const ip = await readServiceIp(drill.namespace, resourceNames.primaryService(drill.cluster.name));
+  const connection = await connectWithCredentials(await readApplicationCredentials(drill.cluster), ip, 5_000);
+  await connection.query({ sql: MEMORY_HUNGRY_QUERY, timeout: 60_000 }).finally(() => connection.destroy());
+}
+
+async function retryMemoryHungryQuery(drill: DrillContext): Promise<void> {
+  await createMemoryHungryTable(await connectToMember(drill, "primary"));
+  await expect(runMemoryHungryQuery(drill)).rejects.toThrow(/Connection lost|ECONNRESET/);
+  await crashUntilAlerted(drill, runMemoryHungryQuery);
+}
+
+/** Checks the events and the status, and returns the limit that the events recommend. */
+async function checkNamedQuery(drill: DrillContext): Promise<string | undefined> {
+  const connection = await connectToMember(drill, "primary");
+  const [rows] = await connection.query("SELECT STATEMENT_DIGEST(?) digest", [MEMORY_HUNGRY_QUERY]);
+  const [{ digest }] = rows as [{ digest: string }];
+  const { user: account } = await readApplicationCredentials(drill.cluster);
+  const events = (await readClusterEvents(drill.cluster, 0)).filter(({ reason }) => reason === "MysqldEnded");
+  for (const { message } of events) drill.log(message);
+  const accusations = events.filter(({ message }) => message.includes("likely cause"));
+  expect(accusations).not.toEqual([]);
+  for (const { message } of accusations)
+    expect(message).toContain(`the account ${account} with the digest ${digest}`);
+  const members = (await readCluster(drill.cluster))?.status?.members ?? [];
+  expect(members.map(({ lastEnd }) => lastEnd?.suspect?.digest)).toContain(digest);
+  return /connection_memory_limit to (\w+)/.exec(accusations[0]?.message ?? "")?.[1];
+}
+
+async function applyRecommendedLimit(drill: DrillContext): Promise<void> {
+  const readPids = async (): Promise<unknown[]> => {
+    const pods = await readInstancePods(drill.cluster);
+    return Promise.all(pods.map(async ({ ip = "" }) => (await readMemberStatus(ip, 20_000))?.pid?.mysqld));
+  };
+  await drill.waitUntilHealthy();
+  const limit = await checkNamedQuery(drill);
+  const pids = await readPids();
+  expect(pids).not.toContain(undefined);
+  await drill.patchSpec({ config: { connection_memory_limit: limit } });
+  await drill.waitUntilHealthy();
+  await drill.kubectl("wait", "mysql/shop", "--for=condition=ConfigApplied", "--timeout=120s");
+  for (let retry = 0; retry < 4; retry++)
+    await expect(runMemoryHungryQuery(drill)).rejects.toThrow("Connection memory limit");
+  expect(await readPids(), "the process IDs of mysqld").toEqual(pids);
+}
 
 async function fillVolumes(drill: DrillContext, directory: string, leaveBytes: number): Promise<void> {
   for (const { name } of await readInstancePods(drill.cluster)) {
@@ -57,6 +113,17 @@ export const EXHAUSTED_RESOURCE_DRILLS: readonly Drill[] = [
       await drill.kubectl("wait", "mysql/shop", "--for=condition=ConfigApplied", "--timeout=120s");
       await runMemoryHungryClient(drill);
     },
+  },
+  {
+    name: "memory-exhausting-query",
+    instances: [3],
+    // The buffer pool has its default size, on which the recommended limit depends.
+    spec: () => ({
+      resources: { ...BASE_SPEC.resources, limits: { memory: "1Gi" } },
+      config: { innodb_redo_log_capacity: "64M" },
+    }),
+    stages: [{ act: retryMemoryHungryQuery, alerts: ["PorpoiseMemberRestarting"] }],
+    recover: applyRecommendedLimit,
   },
   {
     name: "full-disk",

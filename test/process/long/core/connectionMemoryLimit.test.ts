@@ -1,0 +1,96 @@
+/**
+ * The agent names the statement that makes mysqld grow, and the recommended connection_memory_limit stops
+ * it. No memory limit applies here, so every statement is bounded and the test sends the SIGKILL itself.
+ */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Connection } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { recommendConnectionMemoryLimit } from "../../../../api/plan/connectionMemoryLimit";
+import { createMemoryHungryTable, MEMORY_HUNGRY_QUERY } from "../../../kit/clients/memoryHungryQuery";
+import { waitUntil } from "../../../kit/waits";
+import {
+  LAB_CLUSTER_ID,
+  LAB_SECRETS,
+  MYSQLD_BOOT_TIMEOUT_MS,
+  MysqldLab,
+  type LabMember,
+} from "../../mysqldLab";
+
+const MIB = 2 ** 20;
+/** This needs about 800 MiB. */
+const BOUNDED_QUERY = `${MEMORY_HUNGRY_QUERY} WHERE b.id < 250 AND a.v <> 'a literal'`;
+
+let lab: MysqldLab;
+let member: LabMember;
+
+async function connect(): Promise<Connection> {
+  const app = await member.connect(LAB_SECRETS.app);
+  await app.query(`USE ${LAB_SECRETS.app.database}`);
+  return app;
+}
+
+beforeAll(async () => {
+  lab = await MysqldLab.open();
+  member = await (await lab.member(1)).fromTemplate();
+  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.run(1, { verb: "drain" });
+  await member.run(1, { verb: "arm", k: 0 });
+  await member.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+  await member.run(1, { verb: "open" });
+  await waitUntil("the application's account", () =>
+    member.logged.some((line) => /^provisioned the account .*app:/.test(line)),
+  );
+  await createMemoryHungryTable(await connect());
+}, 300_000);
+afterAll(() => lab.close());
+
+test.each([
+  ["JSON_ARRAYAGG", [BOUNDED_QUERY]],
+  [
+    "GROUP_CONCAT",
+    [
+      "SET group_concat_max_len = 500000000",
+      "SELECT LENGTH(GROUP_CONCAT(a.v)) FROM o a, o b WHERE b.id < 100",
+    ],
+  ],
+  [
+    "a sort",
+    [
+      "SET sort_buffer_size = 500000000",
+      "SELECT CONCAT(a.v, b.id) x FROM o a, o b WHERE b.id < 100 ORDER BY x LIMIT 290000, 1",
+    ],
+  ],
+  ["user variables", Array.from({ length: 100 }, (_, index) => `SET @v${index} = SPACE(4000000)`)],
+])("the limit recommended for 1Gi stops %s before mysqld has grown by 256 MiB", async (_, statements) => {
+  const limitBytes = recommendConnectionMemoryLimit(1_024 * MIB, 512 * MIB);
+  await member.sql(`SET GLOBAL connection_memory_limit = ${limitBytes}`);
+  const [app, pid] = [await connect(), await member.pid()];
+  const readPeakMib = (): number =>
+    Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1_024;
+  writeFileSync(`/proc/${pid}/clear_refs`, "5"); // Resets the peak.
+  const beforeMib = readPeakMib();
+  const run = async (): Promise<void> => {
+    for (const statement of statements) await app.query(statement);
+  };
+  await expect(run()).rejects.toMatchObject({ errno: 4082 });
+  expect(readPeakMib() - beforeMib).toBeLessThan(256);
+});
+
+test("a new agent names the account and the digest, without literals, after mysqld was killed", async () => {
+  await member.sql("SET GLOBAL connection_memory_limit = DEFAULT");
+  const [row] = await member.sql(`SELECT STATEMENT_DIGEST("${BOUNDED_QUERY}") digest`);
+  const digest = String(row?.["digest"]);
+  const [app, pid, exited] = [await connect(), await member.pid(), member.exited()];
+  const file = join(member.directory, "memory-suspect.json");
+  const failure = app.query(BOUNDED_QUERY).catch(String);
+  await waitUntil("the record", () => existsSync(file) && readFileSync(file, "utf8").includes(digest));
+  process.kill(pid, "SIGKILL");
+  await Promise.all([failure, exited]);
+  await member.attach();
+  expect(member.mysql.snapshot().lastEnd?.suspect).toEqual({
+    account: "app",
+    digest,
+    statement: expect.stringMatching(/JSON_ARRAYAGG.* \?\s*$/),
+  });
+});
