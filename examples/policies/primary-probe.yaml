@@ -2,6 +2,9 @@
 # denies. Where NetworkPolicies are enforced, the condition PrimaryReachable is Unknown without this. Policies that
 # restrict ingress to the MySQL pods still apply (docs/troubleshooting.md#clients-cannot-reach-the-primary).
 #
+# Do not apply this if you installed Porpoise without its NetworkPolicies. As the controller's only egress policy,
+# it would block access to the API server.
+#
 #   kubectl apply -f examples/policies/primary-probe.yaml
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

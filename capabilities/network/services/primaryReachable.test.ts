@@ -1,0 +1,276 @@
+/** The PrimaryReachable condition, with a fake probe and retry delays that the test ends. */
+import { setImmediate as flush } from "node:timers/promises";
+import { beforeEach, expect, test } from "vitest";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { Secret } from "../../../lib/kube/objects";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { enforceDeclaredDataFlow } from "../../../test/kit/controller/reconcilers";
+import type { MysqlProbeResult, MysqlProbeTarget } from "./mysqlProbe";
+import { PrimaryProber } from "./primaryProber";
+import { createEndpointsReconciler } from "./reconciler";
+
+const REACHED: MysqlProbeResult = { isReachable: true };
+const REFUSED: MysqlProbeResult = { isReachable: false, error: "ECONNREFUSED" };
+const SERVICE = { metadata: { name: "shop-primary" }, spec: { clusterIP: "192.0.2.1" } };
+const CONTROLLER = { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "pepr-system" } } };
+
+let w: ClusterTestHarness;
+let answer: () => MysqlProbeResult | Promise<MysqlProbeResult>;
+let wait: () => Promise<unknown>;
+let probed: MysqlProbeTarget[];
+let enqueued: string[];
+
+function createProber(): PrimaryProber {
+  return new PrimaryProber({
+    probe: async (target) => (probed.push(target), answer()),
+    enqueue: (key) => void enqueued.push(key),
+    now: () => new Date(w.nowMs),
+    wait: () => wait(),
+  });
+}
+
+function restartController(): void {
+  const endpoints = createEndpointsReconciler(createProber());
+  // Only this reconciler gets a cache, which holds the Service's address.
+  const cache = { get: () => SERVICE, list: () => undefined, syncedIn: () => false } as never;
+  const own = enforceDeclaredDataFlow({
+    ...endpoints,
+    reconcile: (context) => endpoints.reconcile({ ...context, cache }),
+  });
+  w.ports = {
+    ...w.ports,
+    reconcilers: w.ports.reconcilers.map((one) => (one.name === own.name ? own : one)),
+  };
+}
+
+/** Runs one periodic resync, and the reconcile that its probe requests. */
+async function resync(): Promise<void> {
+  [probed, enqueued] = [[], []];
+  w.nowMs += 30_000;
+  await w.run();
+  await flush();
+  if (enqueued.length > 0) await w.run();
+}
+
+async function start(spec: MySQLClusterSpec = {}): Promise<void> {
+  await w.createReadyCluster(spec);
+  restartController();
+  await resync();
+}
+
+const readState = (): string => {
+  const { status, reason } = w.condition("PrimaryReachable");
+  return `${status} ${reason}`;
+};
+
+beforeEach(() => {
+  w = new ClusterTestHarness();
+  answer = () => REACHED;
+  wait = () => Promise.resolve();
+});
+
+test.each(["raft", "group", "async"] as const)(
+  "reports an unreachable primary with topology %s, and changes nothing else",
+  async (topology) => {
+    await start({ topology });
+    expect(readState()).toBe("True AsExpected");
+    answer = () => REFUSED;
+    w.kube.calls.length = 0;
+    await resync();
+    expect(probed).toHaveLength(4);
+    expect(readState()).toBe("False ServiceUnreachable");
+    expect(w.condition("PrimaryReachable").message).toMatch(
+      /Service shop-primary \(ECONNREFUSED\).*switch over/,
+    );
+    expect(w.cluster().status).toMatchObject({ phase: "Ready", primary: "shop-0" });
+    expect([w.condition("Ready").status, w.condition("Available").status]).toEqual(["True", "True"]);
+    expect(w.listDeleteCalls("Pod")).toEqual([]);
+    answer = () => REACHED;
+    await resync();
+    expect(readState()).toBe("True AsExpected");
+  },
+);
+
+test("probes the Service's address and port as the replication account", async () => {
+  await start({ services: { primary: { port: 13306 } } });
+  const login = { username: "porpoise_repl", certificate: expect.stringContaining("BEGIN CERTIFICATE") };
+  expect(probed).toMatchObject([{ host: "192.0.2.1", port: 13306, login }]);
+});
+
+test("stays Unknown until a probe has succeeded, also after a restart of the controller", async () => {
+  answer = () => REFUSED;
+  await start();
+  expect(readState()).toBe("Unknown NeverReached");
+  restartController();
+  await resync();
+  expect(readState()).toBe("Unknown NeverReached");
+  expect(w.condition("Ready").status).toBe("True");
+});
+
+test("remembers a success across restarts of the controller", async () => {
+  await start();
+  answer = () => REFUSED;
+  for (let restart = 0; restart < 2; restart += 1) {
+    restartController();
+    await resync();
+    expect(readState()).toBe("False ServiceUnreachable");
+  }
+});
+
+test.each([REACHED, REFUSED])("an unchanged result (%j) costs one attempt and no write", async (result) => {
+  await start();
+  answer = () => result;
+  await resync();
+  const { resourceVersion } = w.cluster().metadata;
+  await resync();
+  await w.run();
+  expect(probed).toHaveLength(1);
+  restartController();
+  await resync();
+  expect(enqueued).toEqual([]);
+  expect(w.cluster().metadata.resourceVersion).toBe(resourceVersion);
+});
+
+test("ignores three failed attempts in a row", async () => {
+  await start();
+  answer = () => (probed.length < 4 ? REFUSED : REACHED);
+  await resync();
+  expect([readState(), probed.length, enqueued]).toEqual(["True AsExpected", 4, []]);
+});
+
+test.each([
+  {
+    name: "another member is elected",
+    change: () => w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]),
+  },
+  {
+    name: "the same member is re-elected",
+    change: () => w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { term: 2 }),
+  },
+  { name: "the primary is lost", change: () => w.agents.members.delete("shop-0") },
+  {
+    name: "the primary is not published",
+    change: () => w.kube.objects.delete("EndpointSlice retail/shop-primary"),
+  },
+  { name: "the cluster is paused", change: () => w.applySpec({ paused: true }) },
+])("discards the failed attempts when $name", async ({ change }) => {
+  await start();
+  const retry = Promise.withResolvers<void>();
+  answer = () => REFUSED;
+  wait = () => retry.promise;
+  await resync();
+  answer = () => REACHED;
+  change();
+  await w.run();
+  await flush();
+  answer = () => REFUSED;
+  retry.resolve();
+  await flush();
+  await w.run();
+  expect([readState(), enqueued]).toEqual(["True AsExpected", []]);
+});
+
+test("is Unknown while the cluster is stopped, and still remembers the success afterwards", async () => {
+  await start();
+  answer = () => REFUSED;
+  w.applySpec({ stopped: true });
+  await resync();
+  expect([readState(), probed]).toEqual(["Unknown AsExpected", []]);
+  w.applySpec({});
+  await w.run();
+  w.syncStatefulSets();
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await resync();
+  await w.run();
+  expect(readState()).toBe("False ServiceUnreachable");
+});
+
+test("a probe that hangs blocks neither the reconcile nor another cluster's probe", async () => {
+  await start();
+  answer = () => new Promise(() => undefined);
+  await resync();
+  await resync();
+  expect([readState(), probed]).toEqual(["True AsExpected", []]);
+  const prober = createProber();
+  const request = {
+    target: { host: "", port: 0, login: {} as never },
+    leadership: "",
+    isReportedReachable: false,
+  };
+  prober.observe("retail/hanging", request);
+  answer = () => REACHED;
+  prober.observe("retail/healthy", request);
+  await flush();
+  expect(enqueued).toEqual(["retail/healthy"]);
+});
+
+test("the annotation clears the alarm, and removing it does not bring the alarm back", async () => {
+  await start();
+  answer = () => REFUSED;
+  await resync();
+  const annotate = (value: string): void => {
+    const { metadata } = w.cluster();
+    const annotations = { ...metadata.annotations, [ANNOTATION.skipPrimaryProbe]: value };
+    w.kube.put({ ...w.cluster(), metadata: { ...metadata, annotations } });
+  };
+  annotate("true");
+  await resync();
+  expect([readState(), probed]).toEqual(["Unknown ProbeDisabled", []]);
+  annotate("false");
+  await resync();
+  expect(readState()).toBe("Unknown NeverReached");
+});
+
+const withClients = (...clients: object[]): MySQLClusterSpec => ({ networkPolicy: { clients } });
+
+test.each([
+  { isProbed: true, spec: { networkPolicy: {} } },
+  { isProbed: true, spec: { networkPolicy: { enabled: false, clients: [] } } },
+  { isProbed: true, spec: withClients({ podSelector: {} }, CONTROLLER) },
+  { isProbed: true, spec: withClients({ namespaceSelector: {} }) },
+  {
+    isProbed: true,
+    spec: withClients({ ...CONTROLLER, podSelector: { matchLabels: { app: "pepr-porpoise-watcher" } } }),
+  },
+  { isProbed: false, spec: withClients() },
+  { isProbed: false, spec: withClients({ podSelector: {} }) },
+  { isProbed: false, spec: withClients({ ...CONTROLLER, podSelector: { matchLabels: { app: "web" } } }) },
+  {
+    isProbed: false,
+    spec: withClients({ namespaceSelector: { matchExpressions: [{ key: "team", operator: "Exists" }] } }),
+  },
+  { isProbed: false, spec: { services: { primary: { internalTrafficPolicy: "Local" as const } } } },
+])("after the spec changes to $spec, the Service is probed: $isProbed", async ({ spec, isProbed }) => {
+  await start();
+  w.applySpec(spec);
+  answer = () => REFUSED;
+  await resync();
+  expect(readState()).toBe(isProbed ? "False ServiceUnreachable" : "Unknown ProbeDisabled");
+});
+
+/** Returns the number of resyncs that do not probe, before the next one that does. */
+async function countSkippedResyncs(): Promise<number> {
+  let count = -1;
+  do await resync();
+  while (++count < 20 && probed.length === 0);
+  return count;
+}
+
+test("pauses while the pods may not have a changed password yet", async () => {
+  await start();
+  const secret = w.kube.find<Secret>("Secret retail/shop-system")!;
+  w.kube.put({ ...secret, data: { ...secret.data, "repl-password": btoa("changed") } } as Secret);
+  expect(await countSkippedResyncs()).toBe(4);
+  expect(probed[0]?.login.password).toBe("changed");
+});
+
+test("a failed login counts as reachable, and is repeated rarely", async () => {
+  answer = () => ({ isReachable: true, loginError: "MySQL error 1045" });
+  await start();
+  expect(w.condition("PrimaryReachable")).toMatchObject({
+    status: "True",
+    message: expect.stringContaining("1045"),
+  });
+  expect(await countSkippedResyncs()).toBe(9);
+});
