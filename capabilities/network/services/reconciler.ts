@@ -90,8 +90,6 @@ export const createEndpointsReconciler = (prober?: PrimaryProber): Reconciler =>
   hold: async ({ key }) => void prober?.forget(key),
 });
 
-export const endpointsReconciler = createEndpointsReconciler();
-
 /** Reports a primary that clients cannot reach. A cluster that is starting stays "Stopped" until they can. */
 function reportUnpublishedPrimary({
   cluster,
