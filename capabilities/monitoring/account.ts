@@ -2,7 +2,6 @@
  * Builds the accounts that collect MySQL metrics. They are ordinary MySQLUsers, so their passwords, rotation
  * and grants are managed like those of any other account.
  */
-import { selectExporterCollectors } from "../../api/kinds/collectors";
 import { buildClusterLabels } from "../../api/kinds/labels";
 import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
@@ -20,10 +19,14 @@ const ROTATION_INTERVAL = "30d";
 
 /** Allows connections to the admin port, which is used when the main port serves an external certificate. */
 const ADMIN_PORT_GRANT: Grants[number] = { scope: "*.*", privileges: ["SERVICE_CONNECTION_ADMIN"] };
-/** Allows reading server status but no data. */
-export const MONITOR_GRANTS: Grants = [{ scope: "*.*", preset: "monitor" }];
-/** MySQL shows table sizes only to accounts with some privilege on the table. SHOW VIEW exposes no rows. */
-const TABLE_SIZE_GRANT: Grants[number] = { scope: "*.*", privileges: ["SHOW VIEW"] };
+/**
+ * Allows reading server status and table definitions, but no rows. information_schema lists a column only to
+ * an account with a privilege on it, and REFERENCES is the only one that allows neither reads nor writes.
+ */
+export const MONITOR_GRANTS: Grants = [
+  { scope: "*.*", preset: "monitor" },
+  { scope: "*.*", privileges: ["REFERENCES"] },
+];
 /** Custom queries may read any data but cannot write. */
 const QUERY_GRANTS: Grants = [{ scope: "*.*", preset: "readOnly" }];
 
@@ -43,9 +46,7 @@ export function buildMonitoringAccounts({
   const { name: clusterName } = cluster.metadata;
   const { exporter = {}, queriesFrom = [] } = wanted;
   const adminPort = isCertified ? [ADMIN_PORT_GRANT] : [];
-  const { once } = selectExporterCollectors(exporter.collectors, exporter.args);
-  const tables = once.length > 0 ? [TABLE_SIZE_GRANT] : [];
-  const grants = [...MONITOR_GRANTS, ...tables, ...adminPort];
+  const grants = [...MONITOR_GRANTS, ...adminPort];
   return [
     ...(exporter.enabled === false
       ? []

@@ -2,14 +2,15 @@
  * `make bench-exporter`: measures the overhead of spec.monitoring on a primary with TABLES=10000 tables and
  * USERS=500 connected accounts. It measures the duration and CPU time of a scrape (LOOKS=20 scrapes), then
  * compares throughput with a scrape every 15 s and without scrapes in alternating periods (ROUNDS=4 of
- * MS=15000 each). Needs no sandbox. Writes out/exporter.json and docs/figures/exporter.json.
+ * MS=15000 each). It also measures the background scan of AUTO_INCREMENT columns. Needs no sandbox. Writes
+ * out/exporter.json and docs/figures/exporter.json.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Connection } from "mysql2/promise";
+import type { Connection, RowDataPacket } from "mysql2/promise";
 import { createConnection } from "mysql2/promise";
-import { MONITOR_GRANTS } from "../../capabilities/monitoring/account";
+import { queryAutoIncrementUsage } from "../../workloads/metrics/autoIncrement";
 import { readProcessUsage } from "../kit/cluster/usage";
 import {
   publishBenchmarkResult,
@@ -27,6 +28,7 @@ import {
 } from "../kit/command/terminal";
 import { installMonitoringPackages } from "../kit/monitoring/packages";
 import {
+  connectAsExporter,
   createExporterAccount,
   TestProcessGroup,
   startMetricsPod,
@@ -45,7 +47,6 @@ const CLIENTS = 8;
 /** Tables are created in parallel because mysqld spends most of the time waiting for the disk. */
 const DDL_CONNECTIONS = 8;
 const ROWS = 900;
-const GRANTS: typeof MONITOR_GRANTS = [...MONITOR_GRANTS, { scope: "*.*", privileges: ["SHOW VIEW"] }];
 const CONFIG = { max_connections: "700", innodb_buffer_pool_size: "512M", table_open_cache: "4000" };
 
 interface ExporterVariant {
@@ -81,6 +82,7 @@ async function main(): Promise<void> {
     const userConnections = await runTimedStep(`creating and connecting ${users} accounts`, () =>
       createConnectedUsers(primary, users),
     );
+    const rows = await runTimedStep(`${looks} AUTO_INCREMENT scans`, () => measureScans(primary, looks));
     const defaultPod = await startMetricsPod(started, cluster, 29_124);
     const tableSizesPod = await startMetricsPod(started, cluster, 29_134, {
       collectors: ["info_schema.tables"],
@@ -90,7 +92,10 @@ async function main(): Promise<void> {
       { name: "the exporter", pod: defaultPod },
       { name: "with the sizes of tables", pod: tableSizesPod },
     ];
-    const rows: BenchmarkResultRow[] = [];
+    for (const pod of [defaultPod, tableSizesPod])
+      await waitUntil("the first scan", async () =>
+        (await pod.metrics()).includes("porpoise_auto_increment"),
+      );
     for (const { name, pod } of variants)
       if (pod)
         rows.push(
@@ -140,7 +145,7 @@ async function prepareDatabase(cluster: LoopbackCluster, primary: LoopbackInstan
       () => false,
     );
   await waitUntil("the application account to accept logins", canLogIn);
-  await createExporterAccount(cluster, GRANTS);
+  await createExporterAccount(cluster);
   await primary.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
   await primary.sql(
     `INSERT INTO app.stock WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS}) SELECT i, i FROM n`,
@@ -158,7 +163,7 @@ async function createTables(primary: LoopbackInstance, count: number): Promise<v
   const make = async (connection: Connection): Promise<void> => {
     for (let at = next++; at < count; at = next++)
       await connection.query(
-        `CREATE TABLE t${at} (id INT PRIMARY KEY, name VARCHAR(50), at DATETIME, KEY (name))`,
+        `CREATE TABLE t${at} (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(50), at DATETIME, KEY (name))`,
       );
   };
   await Promise.all(connections.map(make));
@@ -181,6 +186,32 @@ async function createConnectedUsers(
     );
   }
   return userConnections;
+}
+
+/** Also counts the table definitions that the scans load, which would displace those of the application. */
+async function measureScans(primary: LoopbackInstance, count: number): Promise<BenchmarkResultRow[]> {
+  const connection = await connectAsExporter(primary.host);
+  const pid = await primary.mysqldPid();
+  const countOpenedTables = async (): Promise<number> => {
+    const [[row]] = await connection.query<RowDataPacket[]>("SHOW STATUS LIKE 'Opened_table_definitions'");
+    return Number(row?.["Value"]);
+  };
+  const times: number[] = [];
+  const cpuTimes: number[] = [];
+  const openedBefore = await countOpenedTables();
+  while (times.length < count) {
+    const [fromMs, fromCpuMs] = [performance.now(), readProcessUsage(pid).cpuMs];
+    await queryAutoIncrementUsage(connection);
+    times.push(performance.now() - fromMs);
+    cpuTimes.push(readProcessUsage(pid).cpuMs - fromCpuMs);
+  }
+  const opened = (await countOpenedTables()) - openedBefore;
+  connection.destroy();
+  return [
+    ...summariseMeasurements("an AUTO_INCREMENT scan", "ms", times),
+    ...summariseMeasurements("CPU of mysqld for an AUTO_INCREMENT scan", "ms", cpuTimes),
+    ...summariseMeasurements("table definitions opened by all AUTO_INCREMENT scans", "", [opened]),
+  ];
 }
 
 /** Measures the cost of a scrape on an otherwise idle server. */

@@ -5,6 +5,7 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { MetricsConfig } from "../../api/wire/metrics";
+import { AutoIncrementScanner, queryAutoIncrementUsage } from "./autoIncrement";
 import { withMemberConnection } from "./connection";
 import { queryOldestLockWaitSeconds } from "./lockWaits";
 import { runCustomQueries } from "./runQueries";
@@ -48,6 +49,11 @@ function createScrapeSources({ exporter, queries }: MetricsConfig): ScrapeSource
     ...(exporter && {
       readOldestLockWait: (member, signal) =>
         withMemberConnection(exporter, member, signal, queryOldestLockWaitSeconds),
+      autoIncrement: new AutoIncrementScanner({
+        scan: (member, signal) => withMemberConnection(exporter, member, signal, queryAutoIncrementUsage),
+        nowMs: () => performance.now(),
+        log,
+      }),
     }),
     ...(queries && {
       ask: (member, labels, signal) => runCustomQueries(queries, member, { labels, signal, log }),

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import type { MetricsConfig } from "../../api/wire/metrics";
+import { parseMetricFamilies } from "./exposition";
 import { buildExporterOptionFile } from "./login";
 import { selectClusterMetricsSource, scrapeCluster, type ScrapeSources } from "./scrape";
 
@@ -128,4 +129,17 @@ test.each([
     readOldestLockWait: async () => 42,
   });
   expect(found.find((line) => line.startsWith("porpoise_oldest_lock_wait"))?.split(" ")[1]).toBe(seconds);
+});
+
+test("scans the primary's AUTO_INCREMENT columns without waiting for the result", async () => {
+  const scanned: string[] = [];
+  const autoIncrement: ScrapeSources["autoIncrement"] = {
+    scanIfDue: ({ instance }) => new Promise(() => scanned.push(instance)),
+    buildMetrics: (labels) => parseMetricFamilies("last_scan 1", labels),
+  };
+  expect(await lines({ ...createFakeSources(), autoIncrement })).toContain(
+    'last_scan{namespace="retail",cluster="shop",instance="shop"} 1',
+  );
+  await lines({ ...createFakeSources(["shop-0"]), autoIncrement });
+  expect(scanned).toEqual(["shop-0"]);
 });

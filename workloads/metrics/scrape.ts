@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ExporterConfig, MetricsConfig, MonitoredMember } from "../../api/wire/metrics";
 import { addMetricAliases } from "./aliases";
+import type { AutoIncrementScanner } from "./autoIncrement";
 import {
   parseMetricFamilies,
   buildMetricFamily,
@@ -27,6 +28,7 @@ export interface ScrapeSources {
   ask?(member: MonitoredMember, labels: MetricLabels, signal: AbortSignal): Promise<MetricFamilies>;
   /** Returns the age of the member's oldest lock wait, in seconds. */
   readOldestLockWait?(member: MonitoredMember, signal: AbortSignal): Promise<number>;
+  readonly autoIncrement?: Pick<AutoIncrementScanner, "scanIfDue" | "buildMetrics">;
   log(message: string): void;
 }
 
@@ -43,7 +45,7 @@ export async function scrapeCluster(
   sources: ScrapeSources,
   signal: AbortSignal,
 ): Promise<string> {
-  const { exporter, members } = config;
+  const { namespace, cluster, exporter, members } = config;
   if (exporter)
     await sources
       .keepLogin?.()
@@ -64,6 +66,12 @@ export async function scrapeCluster(
       source ? scrapeClusterWide(config, source, context) : new Map(),
     ),
   ]);
+  const { autoIncrement } = sources;
+  if (autoIncrement) {
+    const primary = (await Promise.all(agents)).find(({ role }) => role === "primary");
+    if (primary) void autoIncrement.scanIfDue(primary.member);
+    parts.push(autoIncrement.buildMetrics({ namespace, cluster, instance: cluster }));
+  }
   return formatMetricFamilies(mergeMetricFamilies(parts));
 }
 

@@ -24,6 +24,9 @@ spec:
   grants:
     - scope: '*.*'
       preset: monitor
+    - scope: '*.*'
+      privileges:
+        - REFERENCES
 ---
 apiVersion: apps/v1
 kind: Deployment

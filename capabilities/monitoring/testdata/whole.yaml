@@ -26,7 +26,7 @@ spec:
       preset: monitor
     - scope: '*.*'
       privileges:
-        - SHOW VIEW
+        - REFERENCES
     - scope: '*.*'
       privileges:
         - SERVICE_CONNECTION_ADMIN

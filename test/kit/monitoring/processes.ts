@@ -3,6 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { openSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { createConnection, type Connection } from "mysql2/promise";
 import { selectExporterCollectors } from "../../../api/kinds/collectors";
 import { resolvePrivileges } from "../../../api/plan/privileges";
 import type { DesiredGrant } from "../../../api/wire/users";
@@ -107,6 +108,12 @@ export interface LoopbackMetricsPod {
 }
 
 export const EXPORTER_TEST_LOGIN = { username: "mysqld_exporter", password: "a$b#c'd-%(e)s" } as const;
+
+export function connectAsExporter(host: string): Promise<Connection> {
+  const { username: user, password } = EXPORTER_TEST_LOGIN;
+  const ssl = { rejectUnauthorized: false };
+  return createConnection({ host, port: LOOPBACK_PORTS.mysql, user, password, ssl });
+}
 
 /** Starts the metrics sidecar on `port` and mysqld_exporter on the next port. */
 export async function startMetricsPod(
