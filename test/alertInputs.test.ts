@@ -122,6 +122,8 @@ test("the Alertmanager example sends one page for an outage, and never inhibits 
   expect(inhibitedPages).toEqual([
     ["PorpoiseNobodyWrites", "PorpoiseCommitsWait"],
     ["PorpoiseNobodyWrites", "PorpoiseVolumeNearlyFull"],
+    ["PorpoiseNobodyWrites", "PorpoisePrimaryUnreachable"],
+    ["PorpoiseNobodyWrites", "PorpoiseDataCorrupt"],
     ["PorpoiseCommitsWait", "PorpoiseVolumeNearlyFull"],
   ]);
 });

@@ -1,4 +1,8 @@
-/** The types that define alerting and recording rules. */
+/** The types and text fragments that define alerting and recording rules. */
+
+export const BY_MEMBER = "by (namespace, cluster, instance)";
+export const CLUSTER = "{{ $labels.namespace }}/{{ $labels.cluster }}";
+export const MEMBER = `{{ $labels.instance }} of ${CLUSTER}`;
 
 export interface AlertDefinition {
   /** The name in Alertmanager. It must never change. */

@@ -18,6 +18,9 @@ const INHIBITIONS: readonly Inhibition[] = [
     consequences: [
       "CommitsWait",
       "VolumeNearlyFull",
+      "PrimaryUnreachable",
+      "DataCorrupt",
+      "CommitsSlow",
       "ClusterStalled",
       "NoMetrics",
       "NoSpareVoter",
@@ -36,12 +39,24 @@ const INHIBITIONS: readonly Inhibition[] = [
     consequences: [
       "VolumeNearlyFull",
       "ClusterStalled",
+      "CommitsSlow",
       "LocksHoldUp",
+      "ThreadsPileUp",
       "ConnectionsNearlyUsedUp",
       "ReplicaBehind",
     ],
     scope: "cluster",
   },
+  // The exporter is often blocked together with the clients.
+  { cause: "PrimaryUnreachable", consequences: ["MemberDown"], scope: "cluster" },
+  {
+    cause: "DataCorrupt",
+    consequences: ["MemberDown", "MemberRestarting", "ReplicationStopped", "ReplicaBehind"],
+    scope: "member",
+  },
+  { cause: "CommitsSlow", consequences: ["ThreadsPileUp"], scope: "cluster" },
+  { cause: "LocksHoldUp", consequences: ["ThreadsPileUp", "ConnectionsNearlyUsedUp"], scope: "member" },
+  { cause: "ThreadsPileUp", consequences: ["ConnectionsNearlyUsedUp"], scope: "member" },
   { cause: "BackupFailed", consequences: ["BackupOverdue", "NeverBackedUp"], scope: "cluster" },
   { cause: "ReplicaClusterStalled", consequences: ["ReplicaClusterBehind"], scope: "cluster" },
   {

@@ -1,5 +1,5 @@
 /** Per-cluster alerts, based on metrics from the exporter pod and the controller. */
-import type { AlertDefinition, RecordingRule } from "./alert";
+import { BY_MEMBER, CLUSTER, MEMBER, type AlertDefinition, type RecordingRule } from "./alert";
 import {
   BY_CLUSTER,
   CLUSTERS_WITH_PAST_PRIMARY,
@@ -8,8 +8,8 @@ import {
   buildHasPrimaryExpr,
   whileActive,
 } from "./availability";
+import { DEGRADATION_ALERTS } from "./degradation";
 
-const BY_MEMBER = "by (namespace, cluster, instance)";
 const BY_SCHEDULE = "by (namespace, cluster, schedule)";
 const HAS_PRIMARY = buildHasPrimaryExpr("porpoise_primary{$of}");
 /** A delayed read replica receives the exporter's password late, so a read replica's own agent is believed. */
@@ -20,8 +20,6 @@ const RESTORE_TEST_FAILED = `max ${BY_SCHEDULE} (porpoise_restore_test_failed{$o
 
 /** Causes go into the text, because a label that changes during an incident would restart the alert. */
 const REPORTED_CAUSES = `{{ range printf "max by (condition, reason) (porpoise_cluster_trouble{namespace='%s',cluster='%s',condition=~'Available|Stalled|StorageHealthy'})" $labels.namespace $labels.cluster | query | sortByLabel "condition" }} {{ .Labels.condition }}: {{ .Labels.reason }}.{{ end }}`;
-const CLUSTER = "{{ $labels.namespace }}/{{ $labels.cluster }}";
-const MEMBER = "{{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }}";
 
 /**
  * 1 if a member accepted writes within the last minute, so that a single scrape during a failover does not
@@ -336,9 +334,10 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     expr: `max ${BY_MEMBER} (max_over_time(porpoise_oldest_lock_wait_seconds{$of}[1m])) > 10`,
     for: "2m",
     summary: `Statements on member ${MEMBER} have been waiting for locks for up to {{ $value | humanizeDuration }}.`,
-    remedy: "Query sys.innodb_lock_waits and sys.schema_table_lock_waits to find the blocking session.",
+    remedy: "Run kubectl porpoise sessions to find the blocking session.",
     page: "troubleshooting.md#symptoms",
   },
+  ...DEGRADATION_ALERTS,
   {
     name: "PorpoiseManyFailovers",
     severity: "warning",

@@ -1,5 +1,14 @@
 /** Incidents and planned changes as synthetic series, each with the exact set of alerts that it raises. */
-import { HEALTHY_METRIC_SERIES, formatLabels, primary, replica, shop, type Series } from "./alertScenarios";
+import {
+  HEALTHY_METRIC_SERIES,
+  UNDO_HISTORY_METRIC,
+  formatLabels,
+  ordersColumn,
+  primary,
+  replica,
+  shop,
+  type Series,
+} from "./alertScenarios";
 
 export interface AlertIncident {
   /** Overrides of the healthy baseline. Most faults begin at minute 5, after ten samples. */
@@ -152,7 +161,53 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
     series: { [`mysql_slave_status_replica_sql_running${replica}`]: "0x5 1 ".repeat(7).trim() },
     fires: ["ReplicationStopped"],
   },
+  "clients and the exporter cannot reach the primary": {
+    series: { ...trouble("PrimaryReachable", "ServiceUnreachable"), [`mysql_up${primary}`]: FALLS },
+    fires: ["PrimaryUnreachable", "MemberDown"],
+  },
+  "a page is corrupt": {
+    series: { ...trouble("StorageHealthy", "Corrupt"), [ofMember("data_corrupt", 1)]: RISES },
+    fires: ["DataCorrupt"],
+  },
+  "most commits are slow": {
+    series: { [ofMember("commit_latency_seconds", 0)]: "1.5x3 0.01 ".repeat(9).trim() },
+    fires: ["CommitsSlow"],
+  },
+  "the write probe fails": {
+    series: { ...omit(/commit_latency/), [ofMember("write_probe_failing", 0)]: "1x#" },
+    fires: ["CommitsSlow"],
+  },
+  "an AUTO_INCREMENT column is nearly used up, and some scans fail": {
+    series: { [`porpoise_auto_increment_used_ratio${ordersColumn}`]: "0.9x4 stale _x2 ".repeat(5).trim() },
+    fires: ["AutoIncrementNearlyUsedUp"],
+  },
 
+  "some commits are slow": {
+    series: { [ofMember("commit_latency_seconds", 0)]: "0.01x3 9 ".repeat(9).trim() },
+    fires: [],
+  },
+  "a switchover leaves a slow disk": {
+    series: {
+      [ofMember("commit_latency_seconds", 0)]: "1.5x9 stale",
+      [ofMember("primary", 0)]: FALLS,
+      [ofMember("primary", 1)]: RISES,
+    },
+    fires: [],
+  },
+  "a batch job briefly raises the running threads and the undo history": {
+    series: {
+      [`mysql_global_status_threads_running${primary}`]: "8x9 96x3 8x#",
+      [UNDO_HISTORY_METRIC + primary]: "0+50000x20 900x#",
+    },
+    fires: [],
+  },
+  "a large server runs many statements": {
+    series: {
+      [`mysql_global_status_threads_running${primary}`]: "96x#",
+      [`mysql_global_variables_max_connections${primary}`]: "1032x#",
+    },
+    fires: [],
+  },
   "a cluster is created": { series: CREATION, fires: [] },
   "a cluster is created and the controller is not scraped": {
     series: { ...CREATION, ...omit(/^porpoise_cluster_/) },

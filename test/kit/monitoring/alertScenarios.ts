@@ -20,6 +20,9 @@ const forBothInstances = (name: string, values: string): Series =>
     ]),
   );
 
+export const ordersColumn = `{${shop},instance="shop",schema="app",table="orders",column="id"}`;
+export const UNDO_HISTORY_METRIC = "mysql_info_schema_innodb_metrics_transaction_trx_rseg_history_len";
+
 const GIB = 2 ** 30;
 
 /** `#` stands for the number of samples, and `~` for the sample interval in seconds. */
@@ -49,6 +52,12 @@ export const HEALTHY_METRIC_SERIES: Series = {
   [`porpoise_last_good_backup_timestamp_seconds{${shop}}`]: "1x#",
   [`porpoise_archive_lag_seconds{${shop}}`]: "12x#",
   [`mysql_slave_status_replica_sql_running${replica}`]: "1x#",
+  [`porpoise_commit_latency_seconds${formatLabels(0)}`]: "0.004x#",
+  [`porpoise_write_probe_failing${formatLabels(0)}`]: "0x#",
+  [`porpoise_auto_increment_used_ratio${ordersColumn}`]: "0.47x#",
+  ...forBothInstances("porpoise_data_corrupt", "0x#"),
+  ...forBothInstances("mysql_global_status_threads_running", "8x#"),
+  ...forBothInstances(UNDO_HISTORY_METRIC, "900x#"),
   ...forBothInstances("porpoise_diverged", "0x#"),
   ...forBothInstances("porpoise_connections_used_up", "0x#"),
   // A busy cluster uses 1 GiB of its 100 GiB every two hours, so the volume fills up in a week.
@@ -194,6 +203,26 @@ export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
   PorpoiseLocksHoldUp: {
     series: { [`porpoise_oldest_lock_wait_seconds${primary}`]: "0x10 15 45 25 5 35 15 45 25" },
     after: "8m",
+  },
+  PorpoisePrimaryUnreachable: {
+    series: {
+      [`porpoise_cluster_trouble{${shop},condition="PrimaryReachable",reason="ServiceUnreachable"}`]: "1x#",
+    },
+    after: "2m",
+  },
+  PorpoiseDataCorrupt: { series: { [`porpoise_data_corrupt${formatLabels(1)}`]: "0 1x#" }, after: "1m" },
+  PorpoiseCommitsSlow: {
+    series: { [`porpoise_commit_latency_seconds${formatLabels(0)}`]: "1.5x#" },
+    after: "6m",
+  },
+  PorpoiseThreadsPileUp: {
+    series: { [`mysql_global_status_threads_running${primary}`]: "96x#" },
+    after: "6m",
+  },
+  PorpoiseUndoHistoryLong: { series: { [UNDO_HISTORY_METRIC + replica]: "0+30000x#" }, after: "18m" },
+  PorpoiseAutoIncrementNearlyUsedUp: {
+    series: { [`porpoise_auto_increment_used_ratio${ordersColumn}`]: "0.81x#" },
+    after: "6m",
   },
   PorpoiseManyFailovers: {
     series: { [`porpoise_elections_total${formatLabels(0, ',result="won"')}`]: "1x10 1+1x10 11x100" },

@@ -27,6 +27,7 @@ export const EXPECTED_MEMBER_METRICS: Readonly<Record<string, readonly string[]>
     ...["innodb_data_reads", "innodb_data_writes", "innodb_data_fsyncs", "innodb_log_waits"],
     ...["innodb_row_lock_waits", "innodb_row_lock_time"],
   ),
+  "Undo history": ["mysql_info_schema_innodb_metrics_transaction_trx_rseg_history_len"],
   "Temporary tables, sorts, joins": status(
     ...["created_tmp_tables", "created_tmp_disk_tables", "created_tmp_files"],
     ...["sort_rows", "sort_merge_passes", "sort_range", "sort_scan"],
