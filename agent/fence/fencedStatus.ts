@@ -18,6 +18,7 @@ export interface FencedStatusInput {
     readonly quarantined: string;
   };
   readonly disk: MemberStatus["disk"];
+  readonly corruption?: MemberStatus["corruption"];
   readonly pid: number;
   readonly rssBytes: number;
   readonly bundle: MemberStatus["bundle"];
@@ -43,6 +44,7 @@ export function buildFencedStatus({ durable, intent, fence, ...facts }: FencedSt
     mysqld: "down",
     errant: quarantined,
     disk: facts.disk,
+    corruption: facts.corruption,
     pid: { agent: facts.pid },
     rssBytes: { agent: facts.rssBytes },
     // Quorum loss recovery must not treat this member as if it had no data.

@@ -46,6 +46,8 @@ export interface GroupMysqldPort extends MemberMysqld {
   /** Bootstraps the group with this member's data. */
   bootstrapGroup(joinSettings: GroupJoinSettings): Promise<void>;
   join(joinSettings: GroupJoinSettings): Promise<void>;
+  /** Replaces the data with this member's, outside the group. mysqld exits whether or not that succeeds. */
+  cloneFrom(donor: MemberId): Promise<void>;
   /** Kills mysqld, which is the only way to interrupt `join`. Never throws. */
   abortJoin(): Promise<void>;
   /** Leaves the group. mysqld is killed if it fails to leave. */

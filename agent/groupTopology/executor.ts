@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { computeBackoffMs } from "../../lib/backoff";
 import { buildBootstrapVote } from "../group/bootstrapVote";
-import { needsCloneToJoin } from "../group/cloneDecision";
+import { needsCloneToJoin, selectIntactDonor } from "../group/cloneDecision";
 import { filterRecentReports } from "../group/reports";
 import type { GroupAction } from "../group/types";
 import { computeAutoIncrementOffset } from "../group/multiPrimary";
@@ -153,7 +153,9 @@ export class GroupActionExecutor {
     );
     const copies = needsCloneToJoin(buildGroupPeerReport(state).has, inside);
     this.bootstrapCause = undefined;
+    const donor = copies ? selectIntactDonor(inside) : undefined;
     await this.store.save({ ...this.store.getClusterIdToAdopt(), cloning: copies, abstain: false });
+    if (donor !== undefined) return ports.mysqld.cloneFrom(donor); // The member joins after the restart.
     await ports.mysqld.join(
       this.buildJoinSettings({ copies, isMulti: inside.some(({ isMulti }) => isMulti) }),
     );
@@ -235,6 +237,7 @@ export class GroupActionExecutor {
     if (state.leadership !== "none") return this.attempt("close", () => this.close());
     if (state.look?.offline === true)
       return this.attempt("serve", async () => {
+        if (state.isCorrupt === true) return;
         // Writers that are still routed here must be rejected, so that they reconnect to the leader.
         const welcomesWriters = terms !== undefined && desired.routesWritersToAll;
         if (!welcomesWriters && (await ports.mysqld.lateWriters.poll()) !== "admit") return;
@@ -247,7 +250,10 @@ export class GroupActionExecutor {
     if (!isGroupModeSettled(state)) return;
     if (!isDeepStrictEqual(state.admitted?.terms, terms))
       this.attempt("close", () => this.close({ tookWrites: terms === undefined }));
-    else if (terms === undefined && ports.mysqld.lateWriters.decide() === "reject")
+    else if (
+      state.isCorrupt === true ||
+      (terms === undefined && ports.mysqld.lateWriters.decide() === "reject")
+    )
       this.attempt("close", () => this.close());
   }
 

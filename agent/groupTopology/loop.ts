@@ -185,10 +185,10 @@ export class GroupMemberLoop {
     const look = await mysqld.observeGroup().catch(() => undefined);
     const isOutdated = await mysqld.isPasswordOutdated().catch(() => false);
     if (look === undefined || this.state.mysqld !== "running") return;
-    const { lagMs = 0, lagsFor, accountsDue } = mysqld.snapshot();
+    const { lagMs = 0, lagsFor, accountsDue, corruption } = mysqld.snapshot();
     const isElected = isAwaitingPromotion({ ...this.state, look, lagMs }, clock.now());
     const electedAt = isElected ? (this.state.electedAt ?? clock.now()) : undefined;
-    this.store.set({ look, isOutdated, lagMs, lagsFor, electedAt });
+    this.store.set({ look, isOutdated, lagMs, lagsFor, electedAt, isCorrupt: corruption !== undefined });
     // This applies only to a sole first member. In a larger group, account changes wait until no member is
     // joining.
     const isReady = this.state.leadership === "open" && accountsDue !== true;

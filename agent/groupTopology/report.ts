@@ -133,6 +133,8 @@ function describeMembership(state: GroupMemberState): string {
   if (leadership === "open") return `primary in term ${durable.term}, open for writes`;
   const primary = findGroupLeader(state);
   if (look?.standing === "in" && primary !== undefined) {
+    if (state.isCorrupt === true)
+      return `its data is corrupt; in the group with primary ${getInstanceName(primary)}, but rejecting clients`;
     const offline = look.offline ? "; will be ready once writers are no longer routed here" : "";
     const writes = acceptsClientWrites(state) ? ", accepting writes" : "";
     return `in the group with primary ${getInstanceName(primary)}${writes}${describeLag(state)}${offline}`;

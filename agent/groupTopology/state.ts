@@ -39,6 +39,7 @@ export interface GroupMemberState {
   readonly awaitsSuccessor?: boolean;
   readonly isOutdated?: boolean;
   readonly isBusy?: boolean;
+  readonly isCorrupt?: boolean;
   readonly lagMs: number;
   /** The cause of the lag, as text that follows the member's name. */
   readonly lagsFor?: string;
@@ -118,14 +119,21 @@ function buildGroupFields(
   };
 }
 
-type ReportFlags = Pick<GroupMemberReport, "isOutdated" | "isBusy" | "isCopying">;
+type ReportFlags = Pick<GroupMemberReport, "isOutdated" | "isBusy" | "isCopying" | "isCorrupt">;
 
 /**
  * `abstain` means that the data was lost rather than discarded, so it may have had the only copy of the last
  * commits.
  */
-const buildReportFlags = ({ isOutdated, isBusy, durable, doing }: GroupMemberState): ReportFlags => ({
+const buildReportFlags = ({
+  isOutdated,
+  isBusy,
+  isCorrupt,
+  durable,
+  doing,
+}: GroupMemberState): ReportFlags => ({
   ...(isOutdated && { isOutdated }),
+  ...(isCorrupt && { isCorrupt }),
   ...((isBusy || doing === "switch mode") && { isBusy: true }),
   ...(durable.cloning && !durable.abstain && { isCopying: true }),
 });

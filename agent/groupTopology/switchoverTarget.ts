@@ -6,11 +6,11 @@ import { findLagBlocker } from "../raftTopology/switchoverTarget";
 import type { SwitchoverTargetResult } from "../topology/topology";
 import { isGroupLeader, type GroupMemberState, type ReceivedGroupMessage } from "./state";
 
-/** Lists the other members that are in the group, starting with the one that has the least lag. */
+/** Lists the other members that are in the group by their lag, with the corrupt ones last. */
 const listPeersByLag = ({ others }: GroupMemberState, now: number): readonly ReceivedGroupMessage[] =>
   filterRecentReports(others, now)
     .filter(({ standing }) => standing === "in")
-    .sort((a, b) => a.lagMs - b.lagMs);
+    .sort((a, b) => Number(a.isCorrupt ?? false) - Number(b.isCorrupt ?? false) || a.lagMs - b.lagMs);
 
 /** In multi-primary mode a switchover only updates the leader row, which MySQL does not restrict. */
 const findObstacle = ({ look }: GroupMemberState, { serverUuid }: ReceivedGroupMessage): string | undefined =>
@@ -18,6 +18,9 @@ const findObstacle = ({ look }: GroupMemberState, { serverUuid }: ReceivedGroupM
 
 const describeExcessLag = ({ from, lagMs }: ReceivedGroupMessage): string | undefined =>
   findLagBlocker(getInstanceName(from), lagMs);
+
+const describeCorruption = ({ from, isCorrupt }: ReceivedGroupMessage): string | undefined =>
+  isCorrupt && `${getInstanceName(from)} has corrupt data`;
 
 /** Lists the members that MySQL would accept as the primary, starting with the one that has the least lag. */
 export const listSuccessors = (state: GroupMemberState, now: number): readonly ReceivedGroupMessage[] =>
@@ -35,7 +38,7 @@ export function selectGroupSwitchoverTarget(
   const candidates = listPeersByLag(state, now)
     .map((peer) => ({
       name: getInstanceName(peer.from),
-      blocker: findObstacle(state, peer) ?? describeExcessLag(peer),
+      blocker: describeCorruption(peer) ?? findObstacle(state, peer) ?? describeExcessLag(peer),
     }))
     .filter(({ name }) => to === undefined || name === to);
   const found = candidates.find(({ blocker }) => blocker === undefined);

@@ -10,6 +10,7 @@ import { parseWireMessage } from "../../api/wire/schema";
 import { RemainingGracePeriod, type TerminationLimits } from "../drain/gracePeriod";
 import { computeAutoIncrementOffset } from "../group/multiPrimary";
 import type { GroupMysqldPort } from "../groupReplication/port";
+import { createCorruptionHandOver } from "../health/corruptionHandOver";
 import type { AgentLogger } from "../log";
 import type { PeerNetwork } from "../peers";
 import type { ClockPort } from "../ports";
@@ -78,6 +79,11 @@ class GroupTopology implements ReplicationTopology {
   private readonly loop: GroupMemberLoop;
   private electionHistory: MemberHistory = EMPTY_MEMBER_HISTORY;
   private observedAt = -Infinity;
+  private readonly handOverIfPossible = createCorruptionHandOver({
+    topology: this,
+    isAutomatic: () => this.options.intent()?.autoFailover === true,
+    now: () => this.options.clock.now(),
+  });
 
   constructor(private readonly options: GroupTopologyOptions) {
     const { mysqld, store, ip, clock, log, fatal, publications } = options;
@@ -276,6 +282,7 @@ class GroupTopology implements ReplicationTopology {
     const event = buildGroupChangeEvent(before, after, instance);
     if (event !== undefined) publications.announce(event);
     publications.follow();
+    if (after.isCorrupt === true) this.handOverIfPossible();
   }
 }
 

@@ -2,6 +2,7 @@
  * A member that is not the primary rejects even readers for as long as writers may be routed to it: while the
  * primary Service names it, and then until the nodes' proxies have applied the change. A rejected writer
  * reconnects, whereas a pool would keep its connection to a replica and fail every write with error 1290.
+ * A member with corrupt data rejects readers too.
  *
  * This decides only when a member admits clients, in any topology. Replication and elections ignore it.
  */
@@ -17,6 +18,7 @@ export interface LateWriterGateDependencies {
   readonly service?: PrimaryServicePort;
   /** When clients could last write here, in monotonic milliseconds. */
   readonly ledUntil: () => number;
+  readonly isCorrupt?: () => boolean;
   /** See `MysqldLimits.lateMs`. */
   readonly lateMs: number;
   /** Returns the number of logins that mysqld has rejected. @throws if mysqld does not respond */
@@ -43,6 +45,10 @@ export class LateWriterGate {
 
   /** Performs no I/O. Only a member that does not accept writes may act on the result. */
   decide(): ReaderAdmission {
+    return this.dependencies.isCorrupt?.() === true ? "reject" : this.decideByRouting();
+  }
+
+  private decideByRouting(): ReaderAdmission {
     const { lateMs, now } = this.dependencies;
     const until = this.routedUntil();
     if (now() < until + lateMs && this.quietAfter !== until) return "reject";
@@ -55,10 +61,9 @@ export class LateWriterGate {
    */
   async poll(): Promise<ReaderAdmission> {
     const until = this.routedUntil();
-    if (until !== Infinity && this.decide() === "reject") await this.watchRejections(until);
-    const admission = this.decide();
-    if (admission === "admit") this.dependencies.service?.forget();
-    return admission;
+    if (until !== Infinity && this.decideByRouting() === "reject") await this.watchRejections(until);
+    if (this.decideByRouting() === "admit") this.dependencies.service?.forget();
+    return this.decide();
   }
 
   private async watchRejections(until: number): Promise<void> {

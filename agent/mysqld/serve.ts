@@ -152,6 +152,7 @@ export async function buildMysqldExitError(server: MysqldServer, summary: string
   await server.waitUntilExited();
   await sleep(LOG_READ_DELAY_MS);
   const { lastExit, complaints = [] } = await server.readProcessState();
+  await server.corruption.recordFailedStart(complaints);
   if (lastExit?.wanted === true) return new Error(`${summary}: it was killed`);
   if (server.oomKills.isOomKill(lastExit))
     return new MysqldOutOfMemoryError(`${summary}: it ${OUT_OF_MEMORY_EXIT.how}`);

@@ -185,6 +185,8 @@ export type RaftEvent =
   | { readonly type: "receiverLost"; readonly term: RaftTerm; readonly purged: boolean }
   /** A periodic poll of the local mysqld. The values are hints, and safety never depends on them. */
   | ({ readonly type: "observed"; readonly health: FollowerHealth } & ObservedGtidSets)
+  /** The member's data was found to be corrupt, or no longer is. */
+  | { readonly type: "corruption"; readonly isCorrupt: boolean }
   /** The result of `probeVoters`. A voter in neither list did not respond in time. */
   | {
       readonly type: "votersProbed";
@@ -270,13 +272,15 @@ export type MysqldAction =
   /**
    * Reports (`discarded`) and saves the transactions that the leader does not have, then replaces the data
    * with the donor's. With `onlyIfKept`, nothing changes unless they were saved completely (`cloneAborted`).
-   * `urgent` means that no client can write in the meantime.
+   * `urgent` means that no client can write in the meantime. With `avoidsLeader`, the leader is not used as
+   * the donor, because its data is corrupt.
    */
   | (ElectedLeaderInfo & {
       readonly verb: "clone";
       readonly donor: MemberId;
       readonly onlyIfKept?: true;
       readonly urgent?: true;
+      readonly avoidsLeader?: true;
     })
   /**
    * Writes a row with the GTID `marker` (gtid_next), so the core knows the GTID before any acknowledgement.

@@ -7,6 +7,7 @@ import { normaliseFailureReason } from "./electionBackOff";
 import {
   startExclusiveMysqldAction,
   chainSteps,
+  isVoter,
   withDeadlines,
   persistState,
   withoutActions,
@@ -64,6 +65,8 @@ export function startClone(state: RaftState, options: { readonly onlyIfKept?: tr
   const donor = heard.donor === state.durable.memberId ? heard.from : heard.donor;
   const role: FollowerRole = { ...state.role, follow: "no", marker: undefined, markerAskedAt: undefined };
   const { abstain, cloning } = state.durable;
+  // A corrupt leader is the last resort of a voter, without which writes might stop. Other members wait.
+  const avoidsLeader = heard.isCorrupt === true && (donor !== heard.from || !isVoter(state));
   return chainSteps(persistState(state, NEEDS_CLONE), (current) =>
     startExclusiveMysqldAction(
       { ...current, role, beforeClone: { abstain, cloning } },
@@ -75,6 +78,7 @@ export function startClone(state: RaftState, options: { readonly onlyIfKept?: tr
         donor,
         ...options,
         ...(heard.open ? {} : { urgent: true }),
+        ...(avoidsLeader ? { avoidsLeader } : {}),
       }),
     ),
   );

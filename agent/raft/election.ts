@@ -15,6 +15,7 @@ import {
   startMysqldAction,
   listVoters,
 } from "./state";
+import { getLastResortDeadline } from "./corruption";
 import { isInElectionBackoff, scheduleElectionAfterBackoff } from "./electionBackOff";
 import { becomeLeader } from "./leader";
 import { getStalledLeaderDeadline, isWaitingForStalledLeader, postponeElection } from "./leaderStall";
@@ -44,9 +45,12 @@ export function onElectionTimeout(state: RaftState, input: RaftStepInput): RaftS
   if (isInElectionBackoff(next, input)) return scheduleElectionAfterBackoff(next);
   const awaited = getFailoverWaitDeadline(next);
   if (awaited > input.now) return withoutActions(withDeadlines(next, { election: awaited }));
-  return next.tuning.autoFailover || electsWithoutAutoFailover(next)
-    ? startPreVote(next, input)
-    : withoutActions(next);
+  if (!next.tuning.autoFailover && !electsWithoutAutoFailover(next)) return withoutActions(next);
+  const { leaderlessSince = input.now } = next;
+  const due = getLastResortDeadline(next, leaderlessSince);
+  return due > input.now
+    ? withoutActions(postponeElection({ ...next, leaderlessSince }, due, input))
+    : startPreVote({ ...next, leaderlessSince }, input);
 }
 
 /** Starts a pre-vote, or repeats it for the same term. */

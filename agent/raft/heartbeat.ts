@@ -100,6 +100,7 @@ function recordHeartbeat(
     },
     ballot: undefined,
     cause: undefined,
+    leaderlessSince: undefined,
     promotionFailures: heartbeat.open ? undefined : state.promotionFailures,
     preVotes: [],
   };
@@ -156,6 +157,7 @@ function buildReply(state: RaftState, heartbeat: HeartbeatMessage) {
     patienceMs: role.role === "follower" ? role.patienceMs : 0,
     canVote: canVote(state),
     canOpen: canOpenInsteadOfLeader(state, heartbeat) || undefined,
+    isCorrupt: state.isCorrupt || undefined,
   });
 }
 

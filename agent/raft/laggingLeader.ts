@@ -28,6 +28,7 @@ export function canOpenInsteadOfLeader(
   { receivable, electedSet }: HeartbeatMessage,
 ): boolean {
   if (receivable || !canBeCandidate(state) || state.promotionFailures !== undefined) return false;
+  if (state.isCorrupt === true) return false;
   return containsGtidText(state.executed, electedSet) && containsGtidText(electedSet, state.received);
 }
 

@@ -112,6 +112,7 @@ function buildHeartbeat(
     turn: role.turn,
     canSuspend: canRideOutStall(state, role) || undefined,
     isSuspended: (canRideOutStall(state, role) && role.leaseUntil <= now) || undefined,
+    isCorrupt: state.isCorrupt || undefined,
   };
 }
 
@@ -151,18 +152,18 @@ function collectAddresses(state: RaftState, { peers }: LeaderRole, now: number):
   );
 }
 
-/** A healthy follower can bear the load of a clone better than the leader. */
+/**
+ * A healthy follower can bear the load of a clone better than the leader. Instead of a corrupt leader, even
+ * a read replica is named.
+ */
 function selectDonor(state: RaftState, { peers }: LeaderRole, now: number): MemberId {
   const { durable } = state;
-  const eligible = Object.values(peers).filter(
-    (peer) =>
-      isMemberResponsive(state, peer.id, now) &&
-      peer.receiving === durable.term &&
-      !peer.abstain &&
-      peer.health?.serving &&
-      durable.config?.voters.includes(peer.id),
-  );
-  return eligible.sort((a, b) => (a.health?.lagMs ?? 0) - (b.health?.lagMs ?? 0))[0]?.id ?? durable.memberId;
+  const serving = Object.values(peers)
+    .filter((peer) => isMemberResponsive(state, peer.id, now) && !peer.abstain && peer.isCorrupt !== true)
+    .filter(({ receiving, health }) => receiving === durable.term && health?.serving)
+    .sort((a, b) => (a.health?.lagMs ?? 0) - (b.health?.lagMs ?? 0));
+  const voter = serving.find(({ id }) => durable.config?.voters.includes(id));
+  return (voter ?? (state.isCorrupt === true ? serving[0] : undefined))?.id ?? durable.memberId;
 }
 
 /**

@@ -181,7 +181,8 @@ const eventHandlers: EventHandlers = {
   shutdown: (state, _event, input) => onPodShutdown(state, input),
   rebuild: (state) => onRebuildRequested(state),
   observed: thenReconcileMysqld((state, { received, executed = "", health }, { now }) => {
-    const seen: RaftState = { ...state, executed, health, observedAt: now };
+    const serving = health.serving && state.isCorrupt !== true;
+    const seen: RaftState = { ...state, executed, health: { ...health, serving }, observedAt: now };
     // A pending vote or candidacy must keep the set that was read for it.
     return withoutActions(
       state.ballot === undefined && state.role.role !== "candidate"
@@ -189,6 +190,12 @@ const eventHandlers: EventHandlers = {
         : seen,
     );
   }),
+  corruption: (state, { isCorrupt }) =>
+    withoutActions({
+      ...state,
+      isCorrupt,
+      health: { ...state.health, serving: state.health.serving && !isCorrupt },
+    }),
   votersProbed: onVotersProbed,
   mysqldExited: thenReconcileMysqld((state, _event, input) => onMysqldExited(state, input)),
   mysqldReady: thenReconcileMysqld((state, { received, executed = "", serverUuid }) =>

@@ -5,6 +5,7 @@
 import { getInstanceName } from "../../api/kinds/names";
 import { computeElectionQuorum } from "../../api/plan/quorum";
 import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
+import { preferIntactPeers } from "./corruption";
 import { isMemberResponsive, computeLosslessAcks } from "./eligibleMembers";
 import { MAX_FAILOVER_LAG_MS } from "./laggingLeader";
 import { containsGtidText } from "./logComparison";
@@ -179,7 +180,8 @@ export function switchOverToIntendedVoter(state: RaftState, input: RaftStepInput
   const eligible = rankTargets(state, role, input.now).filter(({ id }) =>
     intent?.members.some(({ name, role: as }) => name === getInstanceName(id) && as === "voter"),
   );
-  const target = eligible.find(isNearlyCaughtUp) ?? eligible[0];
+  const preferred = preferIntactPeers(eligible);
+  const target = preferred.find(isNearlyCaughtUp) ?? preferred[0];
   return target === undefined
     ? withoutActions(state)
     : quiesce(state, getInstanceName(target.id), "the instance is being removed from the cluster", input);
@@ -330,7 +332,7 @@ const getLastReplyTime = ({ peers }: LeaderRole): number =>
 
 /** There are no targets while the cluster is being stopped. */
 const listEligibleTargets = (state: RaftState, role: LeaderRole, now: number): PeerProgress[] =>
-  state.intent?.stopped === true ? [] : rankTargets(state, role, now);
+  state.intent?.stopped === true ? [] : preferIntactPeers(rankTargets(state, role, now));
 
 /** The switchover did not finish in time. The leader fences mysqld and steps down regardless. */
 export function onSwitchoverTimeout(state: RaftState, input: RaftStepInput): RaftStepResult {

@@ -127,6 +127,7 @@ export interface PeerProgress {
   readonly health?: FollowerHealth;
   /** The member has executed the elected set and could take over (laggingLeader.ts). */
   readonly canOpen?: boolean;
+  readonly isCorrupt?: boolean;
   /** The term and version of the configuration that the member has persisted. */
   readonly configTerm: RaftTerm;
   readonly configVersion: number;
@@ -306,6 +307,10 @@ export interface RaftState {
   /** The monotonic time of the last poll of mysqld. */
   readonly observedAt?: number;
   readonly health: FollowerHealth;
+  /** InnoDB has reported a corrupt page in this member's data (corruption.ts). */
+  readonly isCorrupt?: boolean;
+  /** When this member's election timeout first passed since it last knew a leader. */
+  readonly leaderlessSince?: number;
   readonly ballot?: PendingVoteRequest;
   /** The member that will receive TimeoutNow once the local mysqld is closed. */
   readonly successor?: {

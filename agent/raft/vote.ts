@@ -84,11 +84,12 @@ export function replyToPendingPreVotes(state: RaftState, input: RaftStepInput): 
 const shouldCampaignInstead = (state: RaftState, request: PreVoteRequest): boolean =>
   state.role.role !== "candidate" && isBetterCandidate(state, request);
 
-/** Two candidates with the same data would split the vote, so the lower ID has priority. */
-function winsTieBreak({ role, durable }: RaftState, { from, standing }: PreVoteRequest): boolean {
+/** Two candidates with the same data would split the vote, so the lower ID has priority, unless it is corrupt. */
+function winsTieBreak(state: RaftState, { from, standing }: PreVoteRequest): boolean {
+  const { role, durable, isCorrupt } = state;
   const equal =
     role.role === "preCandidate" && role.standing !== undefined && dominatesLog(role.standing, standing);
-  return equal && durable.memberId < from;
+  return equal && durable.memberId < from && isCorrupt !== true;
 }
 
 function withdrawPreCandidacy(state: RaftState, input: RaftStepInput): RaftState {

@@ -200,6 +200,8 @@ function describeFollower(state: RaftState, role: FollowerRole, details: MemberP
   if (isWitness(state)) return `witness; connected to ${leader}, the primary in term ${durable.term}`;
   if (role.follow === "asked") return `pointing replication to ${leader}`;
   if (role.follow === "no") return `waiting to start replication from ${leader}`;
+  if (state.isCorrupt === true)
+    return `its data is corrupt; replicating from ${leader} and voting, but rejecting clients`;
   return describeReplica(leader, durable.abstain, details);
 }
 

@@ -47,6 +47,7 @@ function findTargetBlocker(state: RaftState, name: string, now: number): string 
   const silentMs = now - peer.answeredAt;
   if (silentMs >= state.tuning.electionMinMs)
     return `${name} has not responded for ${formatSeconds(silentMs)}`;
+  if (peer.isCorrupt === true) return `${name} has corrupt data`;
   if (peer.receiving !== term) return `${name} is not replicating from the primary yet`;
   if (peer.abstain) return `${name} cannot be elected until it has caught up`;
   return findLagBlocker(name, peer.health?.lagMs ?? 0);

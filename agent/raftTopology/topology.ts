@@ -3,6 +3,7 @@
  * and responds to queries from its state.
  */
 import type { ClusterIntent } from "../../api/wire/intent";
+import { createCorruptionHandOver } from "../health/corruptionHandOver";
 import type { AgentLogger } from "../log";
 import type { PeerNetwork } from "../peers";
 import type { ClockPort } from "../ports";
@@ -91,6 +92,12 @@ class RaftTopology implements ReplicationTopology {
   /** The pod began to terminate while this member was a replica. */
   private drainsBeforeExit = false;
   private catchUp = NO_CATCH_UP_THROTTLE;
+  private isCorrupt = false;
+  private readonly handOverIfPossible = createCorruptionHandOver({
+    topology: this,
+    isAutomatic: () => this.options.intent()?.autoFailover === true,
+    now: () => this.options.clock.now(),
+  });
 
   constructor(private readonly options: RaftTopologyOptions) {
     const { store, dataless, instance, peers, publications, traffic, clock, mysql } = options;
@@ -145,10 +152,22 @@ class RaftTopology implements ReplicationTopology {
 
   async start(): Promise<void> {
     const { mysql } = this.options;
-    mysql.listen((event) => (event.type === "shutdown" ? this.onPodTerminating() : this.runner.post(event)));
+    mysql.listen((event) => {
+      if (event.type === "shutdown") return this.onPodTerminating();
+      this.checkCorruption();
+      this.runner.post(event);
+    });
     // This must be the core's first event. Until then the core assumes that mysqld is down, and a heartbeat
     // would make a previous leader truncate the binary log of a running mysqld.
     this.runner.post({ type: "started", ...(await mysql.inspect()) });
+  }
+
+  /** This precedes every event from mysqld, so the core knows of corruption before the member can stand. */
+  private checkCorruption(): void {
+    const isCorrupt = this.options.mysql.snapshot().corruption !== undefined;
+    if (isCorrupt !== this.isCorrupt) this.runner.post({ type: "corruption", isCorrupt });
+    this.isCorrupt = isCorrupt;
+    if (isCorrupt) this.handOverIfPossible();
   }
 
   private onPodTerminating(): void {

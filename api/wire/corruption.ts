@@ -5,8 +5,8 @@ export const CORRUPTION_SCHEMA = objectSchema({
   /** When InnoDB first reported it (RFC 3339). */
   since: stringSchema,
   /**
-   * The affected tables as `database.table`, or the file name of a tablespace that does not belong to a single
-   * table. It is empty if InnoDB named none.
+   * The affected tables as `database.table`, or the name of a tablespace that does not belong to a single
+   * table. It is empty until mysqld has started.
    */
   tables: listSchema(stringSchema),
 });

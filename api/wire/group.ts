@@ -46,6 +46,8 @@ export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   isOutdated: trueOrAbsentSchema,
   /** The member is creating accounts or changing the group's mode. No member may join meanwhile. */
   isBusy: trueOrAbsentSchema,
+  /** InnoDB has reported a corrupt page in the member's data. */
+  isCorrupt: trueOrAbsentSchema,
   /** The member's proposal to bootstrap a group. */
   asks: maybe(
     objectSchema({

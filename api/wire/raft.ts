@@ -195,6 +195,8 @@ export const RAFT_MESSAGE_SCHEMAS = {
     canSuspend: maybe(booleanSchema),
     /** The leader's lease has expired, so a newer leader may exist. */
     isSuspended: maybe(booleanSchema),
+    /** The leader's data is corrupt, so it is a donor only as a last resort (agent/raft/corruption.ts). */
+    isCorrupt: maybe(booleanSchema),
   }),
 
   heartbeatReply: objectSchema({
@@ -233,6 +235,8 @@ export const RAFT_MESSAGE_SCHEMAS = {
     health: HEALTH,
     /** The follower has executed the elected set and could take over (agent/raft/laggingLeader.ts). */
     canOpen: maybe(booleanSchema),
+    /** The follower's data is corrupt (agent/raft/corruption.ts). */
+    isCorrupt: maybe(booleanSchema),
   }),
 
   /**

@@ -47,7 +47,9 @@ export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, acti
     const { whole, held, refusal } = await prepare(context, await includeRemoteClusterGtids(server, action));
     if (refusal !== undefined) return { type: "cloneAborted", term, reason: refusal };
     try {
-      await runClone(server, action, findLastBarrierTerm(held, action.clusterId));
+      const source = await selectDonor(server, action, findLastBarrierTerm(held, action.clusterId));
+      const role = source.donor === action.leader ? "primary" : "replica";
+      await runClone(server, source, action.urgent === true ? "nobody" : role);
     } catch (error) {
       if (whole && (await isDataIntact(server, error)))
         return {
@@ -111,15 +113,17 @@ class NoDonorError extends Error {}
  * Prefers the requested donor and falls back to the primary. The requested one may have a stopped applier or
  * an empty volume by now, and cloning it would destroy one of the few copies of the data. @throws
  * NoDonorError
+ * @param last the donor must have a transaction from this term or a later one
  */
 async function selectDonor(
   server: MysqldServer,
-  { donor, leader, clusterId }: CloneAction,
+  { donor, leader, clusterId, avoidsLeader }: CloneAction,
   last: RaftTerm,
 ): Promise<{ readonly donor: MemberId; readonly password: string }> {
   const refusals: string[] = [];
   for (const member of new Set([donor, leader])) {
     try {
+      if (member === leader && avoidsLeader === true) throw new Error("its data is corrupt");
       const { executed, version, password, isOffline } = await queryPeerGtids(server.options, member);
       // It may have lost power since it was chosen, and its data may not be verified yet.
       if (isOffline && member !== leader) throw new Error("it is no longer serving as a replica");
@@ -168,21 +172,43 @@ async function startOnClonedData(server: MysqldServer): Promise<void> {
   await server.waitUntilExited();
   await resetServerUuid(datadir);
   await removeDoublewriteFiles(datadir);
+  await server.corruption.clear();
   await bootMysqld(server);
   // The donor's replication channel was copied and names relay logs that are not here.
   await server.session("clone").query("RESET REPLICA ALL");
 }
 
-/** @param last the donor must have a transaction from this term or a later one */
-async function runClone(server: MysqldServer, action: CloneAction, last: RaftTerm): Promise<void> {
+/**
+ * Clones a particular member of a group, and resolves when mysqld has exited to start on the new data. Group
+ * Replication itself would choose a donor at random.
+ */
+export async function cloneFromGroupMember(server: MysqldServer, donor: MemberId): Promise<void> {
+  const { password } = await queryPeerGtids(server.options, donor);
+  const session = server.session("clone");
+  const next = server.nextExit();
+  try {
+    await session.batch(["SET GLOBAL offline_mode=ON", "SET GLOBAL super_read_only=OFF"]);
+    await rollBackPrepared(session);
+    await runClone(server, { donor, password }, "replica");
+    await next.exit;
+  } catch (error) {
+    next.forget();
+    await server.kill(); // It restarts read-only.
+    throw error;
+  }
+}
+
+async function runClone(
+  server: MysqldServer,
+  { donor, password }: { readonly donor: MemberId; readonly password: string },
+  donorRole: Parameters<typeof computeCloneLimitOptions>[1],
+): Promise<void> {
   const { options } = server;
-  const { donor, password } = await selectDonor(server, action, last);
   const session = server.session("clone");
   const known = options.locate(donor);
   // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).
   const { host, port } = isIP(known.host) === 6 ? options.resolve(donor) : known;
   const { username } = getReplicationAccount(await options.secrets());
-  const donorRole = action.urgent === true ? "nobody" : donor === action.leader ? "primary" : "replica";
   const limits = computeCloneLimitOptions(await server.userConfig(), donorRole);
   for (const [name, value] of Object.entries(limits)) await session.query(`SET GLOBAL ${name}=${value}`);
   await session.query(`SET GLOBAL clone_valid_donor_list=${escape(`${host}:${port}`)}`);

@@ -32,7 +32,10 @@ export function chooseBackupSource(
   const copying = members.find(({ member }) => member?.mysqld === "cloning");
   // A server can donate only one clone at a time, and a member without data takes priority.
   if (copying) return { waitsFor: `${copying.name} to finish cloning` };
-  const requested = String(from ?? cluster.spec.backup?.from ?? "replica");
+  const wanted = String(from ?? cluster.spec.backup?.from ?? "replica");
+  const hasCorruptPrimary = members.some((one) => isPrimary(one) && isCorrupt(one));
+  const requested =
+    wanted === "primary" && hasCorruptPrimary && !members.every(isCorrupt) ? "replica" : wanted;
   if (requested === "primary") return chooseOrWait(members.find(isPrimary), "a writable primary");
   if (requested !== "replica")
     return chooseByName(members, resourceNames.instance(cluster.metadata.name, Number(requested)));
@@ -46,7 +49,11 @@ export function chooseBackupSource(
   const each = others
     .map((one) => `${one.name} ${describeUnsuitability(one, getMaxReplicaLagMs(cluster)) ?? "is healthy"}`)
     .join("; ");
-  return { waitsFor: `a healthy replica (${each}). To back up the primary instead, use spec.from: primary` };
+  const alternative =
+    requested === wanted
+      ? "To back up the primary instead, use spec.from: primary"
+      : "The primary has corrupt data";
+  return { waitsFor: `a healthy replica (${each}). ${alternative}` };
 }
 
 /** Returns the named member as a source, or undefined if it is not healthy. */
@@ -55,18 +62,25 @@ export function findHealthyBackupSource(
   name: string,
 ): BackupSourceMember | undefined {
   const found = instances.find((one) => one.name === name);
-  if (!found || (!isPrimary(found) && describeUnsuitability(found, Infinity) !== undefined)) return undefined;
-  return toSource(found);
+  return found && findFault(found, instances) === undefined ? toSource(found) : undefined;
 }
 
 const isPrimary = ({ member }: ObservedInstance): boolean => isWritablePrimary(member);
+const isCorrupt = ({ member }: ObservedInstance): boolean => member?.corruption !== undefined;
 const getLagMs = ({ member }: ObservedInstance): number => member?.lagMs ?? 0;
 
 function chooseByName(members: readonly ObservedInstance[], name: string): BackupSourceChoice {
   const found = members.find((one) => one.name === name);
   if (!found) return { waitsFor: `${name}, which does not exist` };
-  const fault = isPrimary(found) ? undefined : describeUnsuitability(found, Infinity);
+  const fault = findFault(found, members);
   return fault === undefined ? toSource(found) : { waitsFor: `${name}, which ${fault}` };
+}
+
+/** A corrupt primary is backed up only if no member has an intact copy. */
+function findFault(instance: ObservedInstance, instances: readonly ObservedInstance[]): string | undefined {
+  const hasIntactCopy = instances.some((one) => one.wanted && one.kind !== "witness" && !isCorrupt(one));
+  const isUsablePrimary = isPrimary(instance) && !(isCorrupt(instance) && hasIntactCopy);
+  return isUsablePrimary ? undefined : describeUnsuitability(instance, Infinity);
 }
 
 const chooseOrWait = (member: ObservedInstance | undefined, waitsFor: string): BackupSourceChoice =>
@@ -84,6 +98,7 @@ function describeUnsuitability(instance: ObservedInstance, maxLagMs: number): st
   if (pod?.terminating === true) return "is terminating";
   if (!member) return `is not responding (${describeInstanceState(instance)})`;
   if (member.errant !== "") return "has errant transactions";
+  if (isCorrupt(instance)) return "has corrupt data";
   if (member.delayMs !== undefined) return "is a delayed replica";
   if (member.mysqld !== "running" || !member.ready)
     return `is not ready (${describeInstanceState(instance)})`;

@@ -1,4 +1,4 @@
-/** Builds the StorageHealthy condition, with a remedy for volumes that are low on space. Pure. */
+/** Builds the StorageHealthy condition, with a remedy for corrupt data and for a lack of space. Pure. */
 import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import {
   falseCondition,
@@ -11,6 +11,7 @@ import { listRestartingInstances } from "../../core/run/status/plannedRestarts";
 import { resolveClusterForMember } from "../../core/cluster/cluster";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { VolumeState } from "../../core/run/observed";
+import { describeCorruptData } from "./corruptData";
 import { isVolumeExpansionStuck, needsVolumeReplacement, describePendingVolumeChange } from "./status";
 
 /** The usage percentages at which the warning starts and ends. They differ to avoid flapping. */
@@ -35,11 +36,19 @@ interface VolumeUsage {
   readonly inPod?: "memory" | "disk";
 }
 
-/**
- * Storage is healthy if every data volume has free space or is about to get it. A primary with a full disk is
- * replaced after its commits have hung for 10 s (docs/failover.md).
- */
 export function buildStorageHealthyCondition(facts: ClusterStatusContext): ConditionFinding {
+  const space = assessFreeSpace(facts);
+  const corruption = describeCorruptData(facts);
+  if (corruption === undefined) return space;
+  const shortage = space.status === "False" ? `${space.message} ` : "";
+  return falseCondition("StorageHealthy", "Corrupt", `${shortage}${corruption}`);
+}
+
+/**
+ * Every data volume must have free space or be about to get it. A primary with a full disk is replaced after
+ * its commits have hung for 10 s (docs/failover.md).
+ */
+function assessFreeSpace(facts: ClusterStatusContext): ConditionFinding {
   const { cluster, observed } = facts;
   const before = cluster.status?.conditions?.find(({ type }) => type === "StorageHealthy")?.reason;
   const wasFilling = ["Filling", "Full", "GrowFailed"].some((reason) => reason === before);

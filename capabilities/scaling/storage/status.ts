@@ -99,13 +99,13 @@ export function buildHeldReplacementConditions({
 
 export function buildStorageEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
   return [
-    ...buildDiskFillingEvents({ before, after }),
+    ...buildStorageHealthEvents({ before, after }),
     ...buildExpansionEvents(before?.volumes, after.volumes),
   ];
 }
 
-/** Emits an event when a volume starts filling up, and another when that gets worse. */
-function buildDiskFillingEvents({
+/** Emits an event when data is corrupt, when a volume starts filling up, and when that gets worse. */
+function buildStorageHealthEvents({
   before,
   after,
 }: Pick<ClusterStatusChange, "before" | "after">): ClusterEvent[] {
@@ -114,6 +114,8 @@ function buildDiskFillingEvents({
     findClusterCondition(after, "StorageHealthy"),
   ];
   if (is?.status !== "False" || is.reason === "Deleted") return [];
+  if (is.reason === "Corrupt")
+    return was?.reason === "Corrupt" ? [] : [{ reason: "DataCorrupt", message: is.message }];
   return is.reason === was?.reason || was?.reason === "Full"
     ? []
     : [{ reason: "DiskFilling", message: is.message }];

@@ -1,0 +1,22 @@
+/**
+ * A member with corrupt data becomes leader only as a last resort (protocol.md, Corrupt members). It still
+ * acknowledges and votes by the usual rules. These rules only delay or redirect a candidacy, so no invariant
+ * depends on them.
+ */
+import { listDataVoters } from "./state";
+import type { PeerProgress, RaftState } from "./types";
+
+/** Every healthy voter stands at least once within this many of the longest election timeouts. */
+const ELECTION_TIMEOUTS_TO_WAIT = 2;
+
+/** Returns when a member that first wanted to stand at `since` may do so. */
+export function getLastResortDeadline({ isCorrupt, durable, tuning }: RaftState, since: number): number {
+  const hasRivals = durable.config !== undefined && listDataVoters(durable.config).length > 1;
+  return isCorrupt === true && hasRivals ? since + ELECTION_TIMEOUTS_TO_WAIT * tuning.electionMaxMs : since;
+}
+
+/** Omits the corrupt members, unless there are no others. */
+export function preferIntactPeers(peers: readonly PeerProgress[]): PeerProgress[] {
+  const intact = peers.filter(({ isCorrupt }) => isCorrupt !== true);
+  return intact.length > 0 ? intact : [...peers];
+}

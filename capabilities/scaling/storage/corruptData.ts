@@ -1,0 +1,46 @@
+/** Describes corrupt data and its remedy for the StorageHealthy condition. Pure. */
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { findClusterCondition, type ClusterStatusContext } from "../../core/run/status/facts";
+
+const isCorrupt = ({ member }: ObservedInstance): boolean => member?.corruption !== undefined;
+
+const NO_INTACT_COPY =
+  "No other member is known to have an intact copy. Drop each corrupt table and reload it from a dump, or restore a backup (docs/storage.md).";
+
+/** Returns undefined if no member has corrupt data. */
+export function describeCorruptData(facts: ClusterStatusContext): string | undefined {
+  const instances = (facts.observed.instances ?? []).filter(({ kind }) => kind !== "witness");
+  const corrupt = instances.filter(isCorrupt);
+  if (corrupt.length === 0) return keepWhileSilent(facts, instances);
+  const remedy = instances.every(isCorrupt) ? NO_INTACT_COPY : describeRebuild(corrupt, facts);
+  return `${corrupt.map(describeDamage).join(" ")} ${remedy}`;
+}
+
+const FOUND = "InnoDB found a corrupt page";
+const introduce = (name: string): string => `${FOUND} on ${name}, in `;
+
+/** A table's name may contain any character, so it is quoted with escapes. */
+function describeDamage({ name, member }: ObservedInstance): string {
+  const tables = (member?.corruption?.tables ?? []).map((table) => JSON.stringify(table));
+  return `${introduce(name)}${tables.length === 0 ? "a tablespace that its log identifies" : tables.join(", ")}.`;
+}
+
+function describeRebuild(
+  corrupt: readonly ObservedInstance[],
+  { cluster, members }: ClusterStatusContext,
+): string {
+  const rebuild = `kubectl porpoise rebuild ${corrupt.map(({ name }) => name).join(" ")}`;
+  return corrupt.some(({ name }) => name === members.leader?.name)
+    ? `Move the primary to an intact member (kubectl porpoise switchover ${cluster.metadata.name}), then replace the corrupt data: ${rebuild}`
+    : `Check the node's disk, and replace the corrupt data: ${rebuild}`;
+}
+
+/** A member whose agent does not respond, as during a restart, has not been repaired. */
+function keepWhileSilent(
+  { cluster }: ClusterStatusContext,
+  instances: readonly ObservedInstance[],
+): string | undefined {
+  const { reason, message = "" } = findClusterCondition(cluster.status, "StorageHealthy") ?? {};
+  const isSilent = instances.some(({ name, member }) => !member && message.includes(introduce(name)));
+  return reason === "Corrupt" && isSilent ? message.slice(message.indexOf(FOUND)) : undefined;
+}
