@@ -6,6 +6,7 @@ import {
   type MySQLOperationStatus,
 } from "../generated/mysqloperation";
 import { parseDurationMs } from "./duration";
+import { LABEL } from "./labels";
 import type { PorpoiseResource } from "./object";
 
 export type { MySQLOperationSpec, MySQLOperationStatus } from "../generated/mysqloperation";
@@ -41,6 +42,12 @@ export type SupportedOperationType = (typeof SUPPORTED_OPERATION_TYPES)[number];
 
 export function isSupportedOperationType(type: OperationType): type is SupportedOperationType {
   return (SUPPORTED_OPERATION_TYPES as readonly string[]).includes(type);
+}
+
+/** Returns undefined unless the operation is an automatic replacement. */
+export function getReplacedInstanceName({ metadata, spec }: MySQLOperation): string | undefined {
+  const name = metadata.labels?.[LABEL.replaces];
+  return spec.rebuild?.instances.join() === name ? name : undefined;
 }
 
 /** The spec with the schema's defaults, as the API server would store it. */

@@ -32,6 +32,7 @@ const VERB_TEXTS = new Map([
   ["clone", "Cloning data to"],
   ["empty", "Deleting the volume of"],
   ["fence", "Fencing"],
+  ["remove", "Removing the vote of"],
   ["replace", "Rotating"],
   ["restart", "Restarting"],
   ["restore", "Restoring a backup to"],

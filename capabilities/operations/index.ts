@@ -6,6 +6,7 @@ import { watchResource } from "../watching";
 import { volumeRefillReconciler } from "./volumeRefill";
 import { OPERATION_PROCEDURES } from "./procedures";
 import { createOperationReconciler, createUnfinishedOperationIndex, sweepOperations } from "./reconciler";
+import { createReplacementReconciler } from "./replacement/reconciler";
 import { upgradeCheckReconciler } from "./upgradeCheck";
 
 export const operationsCapability: CapabilityDefinition = {
@@ -28,6 +29,7 @@ export const operationsCapability: CapabilityDefinition = {
           procedures: OPERATION_PROCEDURES,
           rules: (operation, cluster) => validateOperation(operation, { cluster }),
         }),
+        createReplacementReconciler(),
       ],
       background: [{ resync: (time) => sweepOperations({ kube, log, open }, time) }],
     };

@@ -5,8 +5,8 @@ import { failoverProcedure } from "./failover";
 import { fenceProcedure, unfenceProcedure } from "./fence";
 import { startClusterProcedure, stopClusterProcedure } from "./stopStart";
 import { promoteProcedure } from "./promote";
-import { rebuildProcedure } from "./rebuild";
 import { reconfigureProcedure } from "./reconfigure";
+import { rebuildOrReplaceProcedure } from "./replacement/procedure";
 import { restartProcedure } from "./restart";
 import { rotateProcedure } from "./rotate";
 import { skipTransactionProcedure } from "./skipTransaction";
@@ -17,7 +17,7 @@ import { dataVerificationProcedure } from "./verify";
 export const OPERATION_PROCEDURES: Readonly<Record<SupportedOperationType, OperationProcedure>> = {
   switchover: switchoverProcedure,
   restart: restartProcedure,
-  rebuild: rebuildProcedure,
+  rebuild: rebuildOrReplaceProcedure,
   stop: stopClusterProcedure,
   start: startClusterProcedure,
   rotate: rotateProcedure,

@@ -9,6 +9,7 @@
  * deletion, because anyone who can write it could name any volume. Every check is therefore repeated before
  * deleting a volume, and again before deleting the pod that uses it.
  */
+import { getReplacedInstanceName } from "../../api/kinds/mysqloperation";
 import { formatCount } from "../../lib/formatCount";
 import { isStopRequested } from "../core/cluster/cluster";
 import { shouldWaitForMember, isMemberPodBlocked } from "../core/run/podBlockers";
@@ -42,7 +43,7 @@ const isFromBackup = ({ operation }: OperationSituation): boolean =>
 const nameCopyStep = (situation: OperationSituation, name: string): string =>
   `${isFromBackup(situation) ? "restore" : "clone"} ${name}`;
 /** Keys in `status.before`. */
-const MEMBER_KEY = (name: string): string => `${name}.member`;
+export const MEMBER_KEY = (name: string): string => `${name}.member`;
 const VOLUME_KEY = (name: string): string => `${name}.volume`;
 const POD_KEY = (name: string): string => `${name}.pod`;
 const BACKUP_KEY = (name: string): string => `${name}.backup`;
@@ -53,8 +54,8 @@ type RebuildStage =
   | { readonly at: "cloning"; readonly why: string }
   | { readonly at: "done" };
 
-export const rebuildProcedure: OperationProcedure<RebuildFacts, WipeVolumeEffect> = {
-  async read(context, situation) {
+export const rebuildProcedure = {
+  async read(context, situation): Promise<RebuildFacts> {
     const facts = await readRebuildFacts(context, situation);
     const getStage = (name: string) => determineStage({ ...situation, ...facts }, name).at;
     const current = findCurrentTarget({ ...situation, ...facts });
@@ -84,7 +85,7 @@ export const rebuildProcedure: OperationProcedure<RebuildFacts, WipeVolumeEffect
     );
     return open.every(({ name }) => before[VOLUME_KEY(name.slice(name.indexOf(" ") + 1))] === undefined);
   },
-  cancel(situation) {
+  cancel(situation): OperationDecision<WipeVolumeEffect> {
     const stages = listTargets(situation).map((name) => determineStage(situation, name));
     // An instance whose volume is already deleted is unusable until its rebuild finishes.
     if (stages.some(({ at }) => at === "emptying" || at === "cloning")) return decide(situation, true);
@@ -95,7 +96,7 @@ export const rebuildProcedure: OperationProcedure<RebuildFacts, WipeVolumeEffect
     return { steps: buildSteps(situation), end };
   },
   act: (context, _, effect) => wipeInstanceVolume(context, effect),
-};
+} satisfies OperationProcedure<RebuildFacts, WipeVolumeEffect>;
 
 const listTargets = ({ operation }: OperationSituation): readonly string[] =>
   operation.spec.rebuild?.instances ?? [];
@@ -194,27 +195,29 @@ function beginInstanceRebuild(
   if (claim === undefined) return { steps, waitsFor: `the PersistentVolumeClaim of ${name} to be created` };
   const { backup } = situation;
   if (backup && "refused" in backup) return { steps, end: buildFailedOutcome(backup.refused, "Refused") };
-  return planWipe(instance, { steps, claim, ...(backup && { fillFrom: backup.name }) });
+  const memberId = instance.member?.memberId ?? getPreOperationValue(situation, MEMBER_KEY(name)) ?? "";
+  return planWipe(instance, { steps, claim, memberId, ...(backup && { fillFrom: backup.name }) });
 }
 
 interface WipeRequest {
   readonly steps: readonly OperationStepState[];
   readonly claim: string;
+  readonly memberId: string;
   readonly fillFrom?: string;
 }
 
 function planWipe(
   instance: ObservedInstance,
-  { steps, claim, fillFrom }: WipeRequest,
+  { steps, claim, memberId, fillFrom }: WipeRequest,
 ): OperationDecision<WipeVolumeEffect> {
-  const { name, member, pod: { uid: pod } = {} } = instance;
+  const { name, pod: { uid: pod } = {} } = instance;
   const wait = describeTerminationWait(instance, pod);
   const more = { ...(pod !== undefined && { pod }), ...(fillFrom !== undefined && { fillFrom }) };
   return {
     ...(wait !== undefined && { waitsFor: wait }),
     steps: steps.map((step) => (step.name === nameWipeStep(name) ? { ...step, phase: "Running" } : step)),
     before: {
-      [MEMBER_KEY(name)]: member?.memberId ?? "",
+      [MEMBER_KEY(name)]: memberId,
       [VOLUME_KEY(name)]: claim,
       ...(pod !== undefined && { [POD_KEY(name)]: pod }),
       ...(fillFrom !== undefined && { [BACKUP_KEY(name)]: fillFrom }),
@@ -229,7 +232,8 @@ function findRejection(
   instance: ObservedInstance,
 ): string | undefined {
   const { name, kind, member } = instance;
-  if (kind === "witness") return `${name} cannot be rebuilt because it is a witness and holds no data.`;
+  if (kind === "witness" && getReplacedInstanceName(operation) !== name)
+    return `${name} cannot be rebuilt because it is a witness and holds no data.`;
   if (isStopRequested(cluster))
     return `${cluster.metadata.name} is stopped, so there is no instance to clone. Start the cluster first.`;
   if (members.leader?.name === name)
@@ -241,7 +245,7 @@ function findRejection(
     return `${name} may hold the last good copy of the data. Repair another instance first.`;
   if (!instance.volumeDeleted && copies.every(({ volumeDeleted }) => volumeDeleted))
     return `${name} has the only volume that is not marked for deletion. Wait until StorageHealthy is True.`;
-  const errant = member?.errant ?? "";
+  const errant = (member ?? cluster.status?.members?.find((one) => one.name === name))?.errant ?? "";
   if (errant !== "" && operation.spec.rebuild?.acceptLoss !== true)
     return `${name} has errant transactions (${errant}) that exist on no other instance. Save any data that you need, then set acceptLoss: true.`;
   return undefined;
@@ -269,7 +273,7 @@ function isRollingRestartPending({ cluster, members }: OperationSituation): bool
   return [...outdated.keys()].some((one) => !isMemberPodBlocked(one));
 }
 
-function determineStage(situation: RebuildSituation, name: string): RebuildStage {
+export function determineStage(situation: RebuildSituation, name: string): RebuildStage {
   if (findRecordedStep(situation, nameCopyStep(situation, name))?.phase === "Succeeded")
     return { at: "done" };
   const claim = getPreOperationValue(situation, VOLUME_KEY(name));
@@ -317,7 +321,7 @@ function buildSteps(situation: RebuildSituation): readonly OperationStepState[] 
   });
 }
 
-/** A pod on a lost node never terminates. Only the user can know that the node will not come back. */
+/** A pod on a lost node never terminates. Only an automatic replacement force-deletes it (replacement/). */
 function describeTerminationWait(
   { name, pod }: ObservedInstance,
   uid: string | undefined,

@@ -36,6 +36,11 @@ export interface RebuildFacts {
 
 export type RebuildSituation = OperationSituation & RebuildFacts;
 
+export interface ClaimIdentity {
+  readonly name: string;
+  readonly uid: string | undefined;
+}
+
 export interface WipeVolumeEffect {
   readonly do: "empty";
   readonly instance: ObservedInstance;
@@ -43,6 +48,10 @@ export interface WipeVolumeEffect {
   readonly pod?: string;
   /** The MySQLBackup to restore onto the new volume. */
   readonly fillFrom?: string;
+  /** Removes the pod without waiting for its kubelet. */
+  readonly force?: boolean;
+  /** Claims of `storage.extra` that are deleted too. */
+  readonly extraClaims?: readonly ClaimIdentity[];
 }
 
 export async function readRebuildFacts(
@@ -95,16 +104,19 @@ function treatPodsAsClaims(
  */
 export async function wipeInstanceVolume(
   context: ReconcileContext,
-  { instance: { name }, claim, pod, fillFrom }: WipeVolumeEffect,
+  { instance: { name }, claim, pod, fillFrom, force, extraClaims = [] }: WipeVolumeEffect,
 ): Promise<undefined> {
   const { kube, namespace, applier } = context;
-  if (!usesEphemeralStorage(context.cluster.spec)) await kube.delete(getDataClaimRef(context, name), claim);
+  const claimRef = getDataClaimRef(context, name);
+  for (const extra of extraClaims) await kube.delete({ ...claimRef, name: extra.name }, extra.uid);
+  if (!usesEphemeralStorage(context.cluster.spec)) await kube.delete(claimRef, claim);
   if (fillFrom !== undefined) {
     const set = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
     const annotations = { [ANNOTATION.fillFrom]: fillFrom };
     await kube.patch(set, { metadata: { annotations }, spec: { replicas: 0 } });
     applier.forget({ ...set, metadata: { name, namespace } });
   } else if (pod !== undefined) {
-    await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) }, pod);
+    const podRef = { apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) };
+    await kube.delete(podRef, pod, force ? { graceSeconds: 0 } : undefined);
   }
 }

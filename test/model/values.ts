@@ -107,6 +107,7 @@ const VALUES_BY_PATH: readonly (readonly [RegExp, Values])[] = [
   [/\.assertion\.database$/, values(["app"], [""])],
   [/\.(heartbeat|catchUpDelay)$/, values(["100ms"], ["100s", "100"])],
   [/\.(electionTimeout|drainDelay|wait|maxLag|delay|settle|interval|over)$/, values(["5s"], ["5", "5ms"])],
+  [/\.replaceAfter$/, values(["1m", "2h"], ["30", "30s"])],
   [/(eadline|\.timeout|\.overlap|\.ttl)$/, values(["2h"], ["2", "2s"])],
   [
     /(\.(expires|for|duration|renewBefore|reuse|lifetime|lockTime|fullEvery)|(passwords|User)\.rotate|archive\.keep)$/,

@@ -91,6 +91,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "failover.durability": ["capabilities/scaling/instances/pod.ts", "failover.durability"],
   "failover.catchUpDelay": ["capabilities/core/cluster/intent.ts", "failover.catchUpDelay"],
   "failover.drainDelay": ["capabilities/core/cluster/intent.ts", "failover.drainDelay"],
+  "failover.replaceAfter": ["capabilities/operations/replacement/eligibility.ts", "failover.replaceAfter"],
   "failover.wait": ["capabilities/core/cluster/intent.ts", "failover.wait"],
   "failover.zones": ["capabilities/core/cluster/intent.ts", "spec.failover"],
   "services.replicas.maxLag": ["capabilities/core/cluster/intent.ts", "maxLag"],

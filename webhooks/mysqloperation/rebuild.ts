@@ -1,6 +1,6 @@
 import { readFencedInstances } from "../../api/kinds/fences";
 import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
-import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
+import { getReplacedInstanceName, type MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import { resourceNames as objects } from "../../api/kinds/names";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
@@ -42,7 +42,10 @@ function validateRebuildTargets({ next, facts }: OperationAdmissionChange): read
   const { rebuild: request } = next.spec;
   const known = getClusterWithMembers(facts);
   if (!request || !known) return [];
-  const all = known.wanted.map(({ name }) => name);
+  // An automatic replacement also applies to a witness, which has no data to lose.
+  const all = known.wanted
+    .filter(({ name, kind }) => kind !== "witness" || name !== getReplacedInstanceName(next))
+    .map(({ name }) => name);
   return request.instances
     .filter((name) => all.includes(name))
     .flatMap((name) => validateRebuildTarget(known, name, request.acceptLoss === true).slice(0, 1));

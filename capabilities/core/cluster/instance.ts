@@ -17,8 +17,8 @@ export interface ObservedInstance {
   /** False if the member is no longer in the spec, after a scale-in. */
   readonly wanted: boolean;
   /**
-   * The member is back in the spec, but its previous pod and volume are still being deleted. It is left out
-   * of the agents' intent until they are gone.
+   * The member is in the spec, but its previous pod and volume are being deleted, after a scale-in or for an
+   * automatic replacement. It is left out of the agents' intent until they are gone.
    */
   readonly leaving?: boolean;
   readonly kind: MemberKind;

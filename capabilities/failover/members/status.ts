@@ -69,7 +69,11 @@ function buildMemberEntry(instance: ObservedInstance, facts: ClusterStatusContex
     ...(restartingSince !== undefined && { restartingSince }),
     ...(lastEnd && { lastEnd }),
   };
-  if (!member) return { ...base, role: "unknown", ready: false };
+  if (!member) {
+    // The errant transactions are still on the volume, and must keep protecting it from a rebuild.
+    const { errant } = facts.cluster.status?.members?.find((one) => one.name === name) ?? {};
+    return { ...base, role: "unknown", ready: false, ...(errant && { errant }) };
+  }
   const { role, ready, lagMs, executed, errant, disk } = member;
   return {
     ...base,

@@ -97,8 +97,9 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
       const refused = refusals.get(member.name);
       const stored = { pods, existing: existing.get(member.name), refused };
       const blockedBy = findPodPrerequisiteBlocker(context, applied, member);
-      const leaving = await isLeftoverFromScaleIn(context, member, stored);
-      const volumeDeleted = deleted.has(member.name) && !leaving;
+      const isLeftover = await isLeftoverFromScaleIn(context, member, stored);
+      const leaving = isLeftover || isOldVoterBeingReplaced(context, member);
+      const volumeDeleted = deleted.has(member.name) && !isLeftover;
       const pendingSet = blockedBy === undefined ? pending.get(member.name) : undefined;
       const found = observeInstance(context, member, { ...stored, blockedBy, volumeDeleted, pendingSet });
       return { ...found, ...(leaving && { leaving }) };
@@ -307,6 +308,15 @@ async function isLeftoverFromScaleIn(
   const claim = await kube.get<KubeObject>(ref);
   return claim === undefined || claim.metadata.deletionTimestamp !== undefined;
 }
+
+/**
+ * An automatic replacement first removes the old voter (ADR 0088). A read replica has no vote, and would lose
+ * its replication delay outside the intent.
+ */
+const isOldVoterBeingReplaced = ({ cluster }: ReconcileContext, { name, kind }: DeclaredMember): boolean =>
+  kind !== "learner" &&
+  cluster.spec.failover.replaceAfter !== undefined &&
+  cluster.status?.replacements?.find((one) => one.name === name)?.reason === "Removing";
 
 interface MemberObjects {
   readonly pods: readonly Pod[];

@@ -16,8 +16,8 @@ import { changesPlacement, changesStartup, runTrial } from "./trial";
 import { buildTrialPod, type OptionChange } from "./trialPod";
 
 interface CheckRequest extends Replacement {
-  /** A claim that gets a new volume, so that its current location does not restrict the pod. */
-  readonly replacedClaim?: string;
+  /** The claims that get new volumes, so that their current location does not restrict the pod. */
+  readonly replacedClaims?: readonly string[];
   readonly skipsTrial?: boolean;
   /** Static MySQL options to validate. */
   readonly options?: OptionChange;
@@ -39,7 +39,8 @@ export async function checkReplacement(
   if (cluster.spec.update.preflight === "none" || !isRunningMysql(instance)) return undefined;
   if (instance.target?.pendingSet) return getTemplateHold(context, instance);
   const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
-  return checkStatefulSet(context, instance, { set, replacesVolume });
+  const replacedClaims = replacesVolume ? [resourceNames.dataVolume(name)] : [];
+  return checkStatefulSet(context, instance, { set, replacedClaims });
 }
 
 /** Returns what an instance with a `pendingSet` waits for. Without a hold, the template has just been applied. */
@@ -48,7 +49,7 @@ export const getTemplateHold = ({ observed }: ReconcileContext, { name }: Observ
 
 interface StatefulSetCheck {
   readonly set: StatefulSet | undefined;
-  readonly replacesVolume?: boolean;
+  readonly replacedClaims?: readonly string[];
   readonly skipsTrial?: boolean;
 }
 
@@ -56,7 +57,7 @@ interface StatefulSetCheck {
 export async function checkStatefulSet(
   context: ReconcileContext,
   instance: ObservedInstance,
-  { set, replacesVolume = false, skipsTrial = false }: StatefulSetCheck,
+  { set, replacedClaims, skipsTrial = false }: StatefulSetCheck,
 ): Promise<PreflightHold | undefined> {
   const { kube, namespace } = context;
   const { name } = instance;
@@ -74,7 +75,7 @@ export async function checkStatefulSet(
   const result = await runChecks(context, {
     current,
     next: withClaims(pod, set),
-    replacedClaim: replacesVolume ? resourceNames.dataVolume(name) : undefined,
+    replacedClaims,
     skipsTrial: skipsTrial || isTemplateProven(context, instance),
     options: findOptionChange(context, instance),
   });
@@ -153,7 +154,7 @@ async function runChecks(context: ReconcileContext, request: CheckRequest): Prom
   const replacement = { current: request.current, next: admitted };
   const claims = (admitted.spec.volumes ?? [])
     .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
-    .filter((claim) => claim !== request.replacedClaim);
+    .filter((claim) => !request.replacedClaims?.includes(claim));
   const scheduling =
     cluster.spec.update.preflight === "autoscaler"
       ? "fits"
@@ -200,6 +201,7 @@ function toHold(name: string, result: CheckResult): PreflightHold | undefined {
     .slice(0, MAX_CAUSE_LENGTH);
   return {
     field: result.field,
+    remedy: result.remedy,
     waitsFor: `a viable replacement for ${name} (${result.field}: ${cause})`,
     problem: `${name} keeps running, because its replacement would not start. ${result.field}: ${cause}. ${result.remedy}, or revert the change.`,
   };

@@ -37,6 +37,12 @@ interface Filter {
 const REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution";
 const CORDON = { key: "node.kubernetes.io/unschedulable", effect: "NoSchedule" };
 
+export const findReadyCondition = ({ status }: KubeNode) =>
+  status?.conditions?.find(({ type }) => type === "Ready");
+
+export const isNodeReady = (node: KubeNode): boolean =>
+  (findReadyCondition(node)?.status ?? "True") === "True";
+
 /** Returns the suitable nodes regardless of their load, or the requirement that excludes the last of them. */
 export function filterNodes(placement: Placement): KubeNode[] | Mismatch {
   let remaining = [...placement.nodes];
@@ -82,6 +88,8 @@ function listFilters(placement: Placement): Filter[] {
       requirement: "has only taints that the pod tolerates",
       accepts: ({ spec }) => (spec?.taints ?? []).every((taint) => isTolerated(taint, tolerations)),
     },
+    // A pod that tolerates every taint could be scheduled onto a lost node, but would not start there.
+    { field: "pod.tolerations", requirement: "is ready", accepts: isNodeReady },
     ...topologySpreadConstraints.map(({ topologyKey, whenUnsatisfiable }): Filter => ({
       field: "pod.topologySpreadConstraints",
       requirement: `has the label ${topologyKey}`,

@@ -26,8 +26,9 @@ export interface PreflightHold {
   readonly waitsFor: string;
   /** The message for the Stalled condition. Absent while the check is still running. */
   readonly problem?: string;
-  /** The field of the obstacle. */
+  /** The field and the remedy of the obstacle. */
   readonly field?: string;
+  readonly remedy?: string;
 }
 
 export const listContainers = ({ containers, initContainers = [] }: V1PodSpec): V1Container[] => [

@@ -20,6 +20,9 @@ type Reader = Pick<ReconcileContext, "kube" | "namespace">;
 const MAX_NODES_READ = 20;
 const PODS = { apiVersion: "v1", kind: "Pod", trim: trimPod };
 
+export const listNodes = (kube: Reader["kube"]): Promise<KubeNode[]> =>
+  kube.list<KubeNode>({ apiVersion: "v1", kind: "Node", trim: trimNode });
+
 /** `claims` are those whose volumes the new pod keeps. Returns "unknown" if the nodes cannot be listed. */
 export async function checkScheduling(
   context: Reader,
@@ -28,9 +31,7 @@ export async function checkScheduling(
 ): Promise<Mismatch | "fits" | "unknown"> {
   const { kube, namespace } = context;
   const { current, next } = replacement;
-  const nodes = await unlessForbidden(
-    kube.list<KubeNode>({ apiVersion: "v1", kind: "Node", trim: trimNode }),
-  );
+  const nodes = await unlessForbidden(listNodes(kube));
   if (!nodes || nodes.length === 0) return findRefusedResize(replacement) ?? "unknown";
   const neighbours = (await kube.list<PodWithSpec>({ ...PODS, namespace })).filter((pod) =>
     outlasts(pod, current),
@@ -107,7 +108,14 @@ const unlessForbidden = <T>(request: Promise<T>): Promise<T | undefined> =>
 function trimNode(object: KubeObject): KubeNode {
   const { apiVersion, kind, metadata, spec, status } = object as KubeNode;
   const { name, labels } = metadata;
-  return { apiVersion, kind, metadata: { name, labels }, spec, status: { allocatable: status?.allocatable } };
+  const conditions = status?.conditions?.filter(({ type }) => type === "Ready");
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, labels },
+    spec,
+    status: { allocatable: status?.allocatable, conditions },
+  };
 }
 
 function trimPod(object: KubeObject): PodWithSpec {

@@ -28,7 +28,8 @@ export function listMembershipChanges({
   const coming = members.all.filter((one) => isJoining(one, members)).map(describeJoin);
   return [...leaving, ...removed, ...coming];
 
-  function describeJoin({ name, member }: ObservedInstance): string {
+  function describeJoin({ name, member, leaving: isReplaced }: ObservedInstance): string {
+    if (isReplaced) return `Adding ${name}: waiting for its previous pod and volume to be replaced`;
     if (change?.name === name) return `Adding ${name}: waiting for ${change.waitsFor}`;
     if (!member) return `Adding ${name}: waiting for its pod to start`;
     if (change) return `Adding ${name}: waiting for the membership change of ${change.name} to complete`;

@@ -1,0 +1,175 @@
+/** Decides from the members' reports whether `failover.replaceAfter` may replace a member (ADR 0088). Pure. */
+import { parseDurationMs } from "../../../api/kinds/duration";
+import { readFencedInstances } from "../../../api/kinds/fences";
+import { computeElectionQuorum } from "../../../api/plan/quorum";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import type { ReconcileContext } from "../../core/run/context";
+import { describeScalingWait } from "../../core/run/status/scaling";
+
+export type ReplacementContext = Pick<ReconcileContext, "cluster" | "members" | "observed" | "now">;
+
+/** Why a member is not replaced now. Only `Waiting` ends without an administrator. */
+export interface ReplacementObstacle {
+  readonly reason:
+    | "Waiting"
+    | "Disabled"
+    | "Fenced"
+    | "Diverged"
+    | "PreRestoreData"
+    | "NoHealthyMajority"
+    | "UnreplicatedCommits"
+    | "ZoneRequired"
+    | "NodeReady"
+    | "NetworkVolume"
+    | "Forbidden"
+    | "Unschedulable"
+    | "RateLimited";
+  /** The cause and the action, as complete sentences. */
+  readonly message: string;
+}
+
+export const getReplacementDelayMs = ({ cluster }: Pick<ReplacementContext, "cluster">): number =>
+  parseDurationMs(cluster.spec.failover.replaceAfter ?? 0);
+
+export const isCorrupt = ({ member }: ObservedInstance): boolean => member?.corruption !== undefined;
+
+export const advisePerformingRebuild = ({ name, kind }: ObservedInstance): string =>
+  kind === "witness"
+    ? "To replace it anyway, delete its volume and its pod."
+    : `To replace it anyway, run: kubectl porpoise rebuild ${name}`;
+
+const findStoredMember = ({ cluster }: ReplacementContext, name: string) =>
+  cluster.status?.members?.find((member) => member.name === name);
+
+const findPeer = ({ members }: ReplacementContext, name: string) =>
+  members.leader?.peers?.find((peer) => peer.name === name);
+
+/**
+ * Returns the time for which neither the controller nor the primary has heard from the member. A primary
+ * knows nothing about the time before its election. A member that has yet to join counts as not silent.
+ */
+export function measureSilenceMs(context: ReplacementContext, { name, member }: ObservedInstance): number {
+  const { members, now } = context;
+  const { silentSince } = findStoredMember(context, name) ?? {};
+  if (member || (silentSince === undefined && !(members.leader && members.hasVote(name)))) return 0;
+  const measure = (time: string | undefined): number | undefined =>
+    time === undefined ? undefined : now.getTime() - Date.parse(time);
+  const toPrimaryMs = findPeer(context, name)?.answeredMsAgo ?? measure(members.leader?.lastFailover?.at);
+  const known = [measure(silentSince), toPrimaryMs].filter((ms) => ms !== undefined);
+  return known.length === 0 ? 0 : Math.min(...known);
+}
+
+/** Applies to a member that is silent or corrupt. placement.ts adds the checks that need Kubernetes. */
+export function findMemberObstacle(
+  context: ReplacementContext,
+  instance: ObservedInstance,
+): ReplacementObstacle | undefined {
+  const { auto, replaceAfter } = context.cluster.spec.failover;
+  if (!auto || replaceAfter === undefined) {
+    const cause = auto ? "spec.failover.replaceAfter is not set" : "spec.failover.auto is false";
+    return { reason: "Disabled", message: `${cause}. ${advisePerformingRebuild(instance)}` };
+  }
+  if (!isCorrupt(instance) && measureSilenceMs(context, instance) < getReplacementDelayMs(context))
+    return describeDelay(context, instance);
+  return (
+    findDataToSpare(context, instance) ??
+    findMissingCopies(context, instance) ??
+    findDurabilityRisk(context, instance) ??
+    findConcurrentChange(context, instance)
+  );
+}
+
+export const describeDelay = (
+  { cluster }: ReplacementContext,
+  { name }: ObservedInstance,
+): ReplacementObstacle => ({
+  reason: "Waiting",
+  message: `${name} is replaced once it has been unresponsive, and its node has been lost, for ${cluster.spec.failover.replaceAfter}.`,
+});
+
+function findDataToSpare(
+  context: ReplacementContext,
+  { name, member }: ObservedInstance,
+): ReplacementObstacle | undefined {
+  const { exchange } = context.observed;
+  if (readFencedInstances(context.cluster)[name])
+    return {
+      reason: "Fenced",
+      message: `${name} is fenced. If its data is no longer needed, run: kubectl porpoise unfence ${name}`,
+    };
+  if ((member ?? findStoredMember(context, name))?.errant)
+    return {
+      reason: "Diverged",
+      message: `${name} has errant transactions that exist on no other instance. To discard them, run: kubectl porpoise rebuild ${name} --accept-loss`,
+    };
+  if (exchange?.keptOn === name)
+    return {
+      reason: "PreRestoreData",
+      message: `${name} holds the data from before MySQLRestore ${exchange.name}. Conclude that restore first.`,
+    };
+  return undefined;
+}
+
+/** The primary is the donor of last resort, so it must be among the healthy copies. */
+export function findMissingCopies(
+  { members }: Pick<ReplacementContext, "members">,
+  instance: ObservedInstance,
+): ReplacementObstacle | undefined {
+  const reason = "NoHealthyMajority";
+  const { leader, all, findHealthProblem } = members;
+  if (!leader)
+    return { reason, message: "The cluster has no primary. Recover it first, and do not delete any volume." };
+  if (leader.corruption)
+    return {
+      reason,
+      message: `The primary ${leader.name} is corrupt and must not be cloned. Follow the advice of the condition StorageHealthy.`,
+    };
+  const voters = all.filter(({ kind }) => kind !== "learner");
+  const others = voters.filter(({ name, kind }) => kind === "voter" && name !== instance.name);
+  const unhealthy = others
+    .filter((one) => findHealthProblem(one) !== undefined || isCorrupt(one) || one.volumeDeleted)
+    .map(({ name }) => name);
+  const [copies, needed] = [others.length - unhealthy.length, computeElectionQuorum(voters.length)];
+  if (copies >= needed) return undefined;
+  const action =
+    others.length >= needed ? `Repair ${unhealthy.join(", ")} first.` : advisePerformingRebuild(instance);
+  return {
+    reason,
+    message: `A healthy copy of the data is on ${copies} of ${voters.length} voters, but ${needed} are required. ${action}`,
+  };
+}
+
+function findDurabilityRisk(
+  context: ReplacementContext,
+  instance: ObservedInstance,
+): ReplacementObstacle | undefined {
+  const { name, kind } = instance;
+  const { lossy, secondZone } = context.members.leader ?? {};
+  if (kind !== "voter") return undefined;
+  // Without I1, only a member that has followed the current primary is known to hold nothing that it lacks.
+  if (lossy && findPeer(context, name)?.receiving !== true)
+    return {
+      reason: "UnreplicatedCommits",
+      message: `Replication is asynchronous and ${name} is not replicating from the current primary, so it may hold the only copy of some commits. ${advisePerformingRebuild(instance)}`,
+    };
+  // I13: removing the last voter in another zone would let writes continue in one zone.
+  if (secondZone?.is === "waits")
+    return {
+      reason: "ZoneRequired",
+      message: `Writes are waiting for another zone, and the replacement of ${name} might not be in one. ${advisePerformingRebuild(instance)}`,
+    };
+  return undefined;
+}
+
+function findConcurrentChange(
+  { members, observed }: ReplacementContext,
+  { name }: ObservedInstance,
+): ReplacementObstacle | undefined {
+  const others = members.all.filter((one) => one.name !== name);
+  const cloning = others.find(({ member }) => member?.mysqld === "cloning");
+  const waitsFor = observed.exchange?.closed
+    ? `MySQLRestore ${observed.exchange.name} to swap in the restored data`
+    : (describeScalingWait({ members: { ...members, all: others }, observed: {} }) ??
+      (cloning && `the clone of ${cloning.name} to finish`));
+  return waitsFor === undefined ? undefined : { reason: "Waiting", message: `Waiting for ${waitsFor}.` };
+}

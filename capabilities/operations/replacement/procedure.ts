@@ -1,0 +1,146 @@
+/**
+ * Extends the rebuild operation for automatic replacements (ADR 0088). The old voter is removed and excluded
+ * before anything is deleted, so its pod can be force-deleted even if its node is only cut off. The label
+ * authorises nothing: every check is repeated until the volume is deleted.
+ */
+import { getReplacedInstanceName, type MySQLOperation } from "../../../api/kinds/mysqloperation";
+import { getInstanceName } from "../../../api/kinds/names";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import { describeMembershipWait } from "../../core/cluster/members/votes";
+import {
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  buildSucceededOutcome,
+  getPreOperationValue,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
+} from "../decision";
+import { determineStage, MEMBER_KEY, rebuildProcedure } from "../rebuild";
+import type { RebuildFacts, WipeVolumeEffect } from "../rebuildVolumes";
+import type { OperationStepState } from "../status";
+import { findMemberObstacle, findMissingCopies, isCorrupt } from "./eligibility";
+import { checkPlacement, type PlacementVerdict } from "./placement";
+
+/** A waiting operation blocks all others, including the one that recovers from quorum loss. */
+const MAX_WAIT_MS = 120_000;
+/** The key in `status.before` for the ID of the new member. */
+const SUCCESSOR_KEY = "successor";
+
+interface ReplacementFacts extends RebuildFacts {
+  /** Set until the volume is deleted, unless the member has recovered. */
+  readonly verdict?: PlacementVerdict;
+}
+type ReplacementSituation = OperationSituation & ReplacementFacts;
+type Decision = OperationDecision<WipeVolumeEffect>;
+
+/**
+ * The instance stays out of the agents' intent until its new member responds. Otherwise the old member could
+ * become a voter again when its node returns, just before the kubelet stops it.
+ */
+export const isRemovingOldMember = ({ status }: MySQLOperation): boolean =>
+  status?.phase === "Running" && status.before?.[SUCCESSOR_KEY] === undefined;
+
+const findReplacedInstance = ({ operation, members }: OperationSituation): ObservedInstance | undefined =>
+  members.all.find(({ name }) => name === getReplacedInstanceName(operation));
+
+export const rebuildOrReplaceProcedure: OperationProcedure<ReplacementFacts, WipeVolumeEffect> = {
+  ...rebuildProcedure,
+  async read(context, situation) {
+    const facts = await rebuildProcedure.read(context, situation);
+    const instance = findReplacedInstance(situation);
+    if (!instance || determineStage({ ...situation, ...facts }, instance.name).at !== "waiting") return facts;
+    if (instance.member && !isCorrupt(instance)) return facts;
+    const verdict = findMemberObstacle(context, instance) ?? (await checkPlacement(context, instance));
+    return { ...facts, verdict };
+  },
+  next(situation) {
+    const instance = findReplacedInstance(situation);
+    return instance ? decideReplacement(situation, instance) : rebuildProcedure.next(situation);
+  },
+  cancel(situation) {
+    const instance = findReplacedInstance(situation);
+    return instance && determineStage(situation, instance.name).at !== "waiting"
+      ? decideReplacement(situation, instance)
+      : rebuildProcedure.cancel(situation);
+  },
+};
+
+function decideReplacement(situation: ReplacementSituation, instance: ObservedInstance): Decision {
+  const { name } = instance;
+  const { cluster, members, now } = situation;
+  // The removal of the old voter looks like scaling. `findMemberObstacle` checks for other changes.
+  const rebuild = rebuildProcedure.next({ ...situation, busy: undefined });
+  const stage = determineStage(situation, name).at;
+  if (stage === "waiting") return prepareDeletion(situation, instance, rebuild);
+  const steps = withRemovalStep(instance, "Succeeded", rebuild.steps);
+  if (stage === "done") return { steps, end: buildSucceededOutcome(`Replaced ${name} with a new member.`) };
+  if (!members.leader && hasWaitedTooLong(cluster.status?.unavailableSince, now))
+    return {
+      steps,
+      end: buildFailedOutcome(
+        `The cluster has no primary, so the replacement of ${name} was left unfinished to let other operations run.`,
+      ),
+    };
+  if (stage === "cloning") {
+    const { memberId } = instance.member ?? {};
+    const isNew = memberId !== undefined && memberId !== getPreOperationValue(situation, MEMBER_KEY(name));
+    return { ...rebuild, steps, ...(isNew && { before: { [SUCCESSOR_KEY]: memberId } }) };
+  }
+  // The data exists for as long as the pod does.
+  const obstacle = findMissingCopies(situation, instance);
+  if (obstacle) return { steps, waitsFor: quoteObstacle(obstacle.message) };
+  const force = instance.member === undefined && instance.pod?.isStuckTerminating === true;
+  return { ...rebuild, steps, effect: rebuild.effect && { ...rebuild.effect, force } };
+}
+
+/** Until the volume is deleted, cancelling undoes everything, because the leader adds the member again. */
+function prepareDeletion(
+  situation: ReplacementSituation,
+  instance: ObservedInstance,
+  rebuild: Decision,
+): Decision {
+  const { name, kind, member, leaving } = instance;
+  const { verdict, members, operation, now } = situation;
+  const isRemoved = kind === "learner" || (leaving === true && !members.hasVote(name) && !members.change);
+  const pending = rebuild.steps.map(({ name: step }) => ({ name: step, phase: "Pending" as const }));
+  const steps = withRemovalStep(instance, isRemoved ? "Succeeded" : "Running", pending);
+  const cancel = (cause: string): Decision => ({
+    steps,
+    end: buildCancelledOutcome(`${name} was not replaced, and keeps its volume. ${cause}`),
+  });
+  const wait = (waitsFor: string): Decision =>
+    hasWaitedTooLong(operation.status?.startTime, now)
+      ? cancel(`The operation gave up waiting for ${waitsFor}.`)
+      : { steps, waitsFor, before: recordOldMember(situation, name) };
+  if (!verdict) return cancel("It is responding and reports no corruption.");
+  if ("reason" in verdict) return wait(quoteObstacle(verdict.message));
+  if (!isRemoved) {
+    const detail = describeMembershipWait(members.leader);
+    return wait(`the primary to remove ${name} from the voters${detail === undefined ? "" : ` (${detail})`}`);
+  }
+  if (!rebuild.effect) return rebuild.end ? { steps, end: rebuild.end } : wait(rebuild.waitsFor ?? name);
+  return {
+    steps: withRemovalStep(instance, "Succeeded", rebuild.steps),
+    before: rebuild.before,
+    effect: { ...rebuild.effect, force: member === undefined, extraClaims: verdict.extraClaims },
+  };
+}
+
+/** After its removal, nothing reports the ID of an unresponsive member. */
+function recordOldMember({ members }: OperationSituation, name: string): Decision["before"] {
+  const id = members.leader?.configuration?.voters.find((voter) => getInstanceName(voter) === name);
+  return id === undefined ? undefined : { [MEMBER_KEY(name)]: id };
+}
+
+const withRemovalStep = (
+  { name, kind }: ObservedInstance,
+  phase: OperationStepState["phase"],
+  steps: readonly OperationStepState[],
+): readonly OperationStepState[] =>
+  kind === "learner" ? steps : [{ name: `remove ${name}`, phase }, ...steps];
+
+const quoteObstacle = (message: string): string => `the replacement to become possible (${message})`;
+
+const hasWaitedTooLong = (since: string | undefined, now: Date): boolean =>
+  now.getTime() - Date.parse(since ?? "") >= MAX_WAIT_MS;

@@ -1,0 +1,183 @@
+/** Implements `failover.replaceAfter`: requests a rebuild of a lost or corrupt member, or reports why not. */
+import type { ClusterEvent } from "../../../api/kinds/events";
+import { LABEL } from "../../../api/kinds/labels";
+import {
+  getReplacedInstanceName,
+  MYSQLOPERATION_KIND,
+  type MySQLOperation,
+} from "../../../api/kinds/mysqloperation";
+import { API_VERSION } from "../../../api/kinds/names";
+import { recordKubeEvents } from "../../../lib/kube/events";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import { isStopRequested } from "../../core/cluster/cluster";
+import { isClusterBeingDeleted } from "../../core/cluster/deletionProtection";
+import type { ObservedInstance } from "../../core/cluster/instance";
+import type { ReconcileContext } from "../../core/run/context";
+import type { ObservedClusterState } from "../../core/run/observed";
+import type { ClusterStatusChange, Reconciler } from "../../core/run/reconciler";
+import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
+import { isOperationFinished } from "../status";
+import {
+  advisePerformingRebuild,
+  findMemberObstacle,
+  isCorrupt,
+  measureSilenceMs,
+  type ReplacementObstacle,
+} from "./eligibility";
+import { checkPlacement, type PlacementVerdict } from "./placement";
+import { isRemovingOldMember } from "./procedure";
+
+type ReplacementStatus = ObservedClusterState["replacements"][number];
+type PlacementCheck = typeof checkPlacement;
+
+/** The shortest `replaceAfter`. An ordinary restart is not reported. */
+const REPORT_AFTER_MS = 60_000;
+const PAUSE_AFTER_REPLACEMENT_MS = 3_600_000;
+const PAUSE_AFTER_CANCELLATION_MS = 600_000;
+/** The limit in the CRD schema. */
+const MAX_MESSAGE_LENGTH = 1_024;
+const REASONS_IN_PROGRESS = ["Waiting", "Removing", "Rebuilding"];
+const OPERATION_TYPE = { apiVersion: API_VERSION, kind: MYSQLOPERATION_KIND } as const;
+
+export function createReplacementReconciler(): Reconciler {
+  const check = createThrottledPlacementCheck();
+  return {
+    name: "replacement",
+    rights: [
+      {
+        apiVersion: API_VERSION,
+        kinds: [MYSQLOPERATION_KIND],
+        verbs: ["list", "create"],
+        why: "requests the rebuild of a lost or corrupt member for `failover.replaceAfter`",
+      },
+    ],
+    only: "running",
+    reconcile: (context) => reconcileReplacements(context, check),
+    status({ cluster, observed }) {
+      if (cluster.spec.failover.replaceAfter === undefined || isStopRequested(cluster)) return {};
+      // A failed reconcile must not return a removed voter to the intent.
+      const replacements = observed.replacements ?? cluster.status?.replacements ?? [];
+      return replacements.length === 0 ? {} : { replacements };
+    },
+    events: buildWithheldEvents,
+  };
+}
+
+/** A degraded cluster is reconciled every few seconds, and the check lists all nodes. */
+function createThrottledPlacementCheck(): PlacementCheck {
+  const obstaclesByPod = new Map<string | undefined, { untilMs: number; verdict: PlacementVerdict }>();
+  return async (context, instance) => {
+    const nowMs = context.now.getTime();
+    for (const [uid, { untilMs }] of obstaclesByPod) if (untilMs <= nowMs) obstaclesByPod.delete(uid);
+    const known = obstaclesByPod.get(instance.pod?.uid);
+    if (known) return known.verdict;
+    const verdict = await checkPlacement(context, instance);
+    if ("reason" in verdict && instance.pod)
+      obstaclesByPod.set(instance.pod.uid, { untilMs: nowMs + REQUEUE_BLOCKED_MS, verdict });
+    return verdict;
+  };
+}
+
+async function reconcileReplacements(
+  context: ReconcileContext,
+  check: PlacementCheck,
+): Promise<Partial<ObservedClusterState>> {
+  const { cluster, kube, name, namespace, members, observed } = context;
+  if (cluster.spec.failover.replaceAfter === undefined || !observed.instances) return {};
+  const candidates = members.all.filter(
+    (one) => isCorrupt(one) || measureSilenceMs(context, one) >= REPORT_AFTER_MS,
+  );
+  const isIdle = candidates.length === 0 && !observed.operation && !cluster.status?.replacements;
+  if (isIdle || isClusterBeingDeleted(cluster)) return { replacements: [] };
+  const labels = { [LABEL.cluster]: name };
+  const operations = (await kube.list<MySQLOperation>({ ...OPERATION_TYPE, namespace, labels })).filter(
+    (operation) => getReplacedInstanceName(operation) !== undefined,
+  );
+  let active = operations.find((operation) => !isOperationFinished(operation));
+  const replacements = active ? [describeProgress(active)] : [];
+  for (const instance of candidates) {
+    if (active && getReplacedInstanceName(active) === instance.name) continue;
+    const verdict =
+      findMemberObstacle(context, instance) ??
+      describeOperationWait(active?.metadata.name ?? observed.operation?.name) ??
+      findRateLimit(operations, instance, context.now) ??
+      (await check(context, instance));
+    if ("reason" in verdict) replacements.push({ name: instance.name, ...verdict });
+    else {
+      active = await requestRebuild(context, instance, verdict.cause);
+      replacements.push(describeProgress(active));
+    }
+  }
+  return {
+    replacements: replacements.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) })),
+  };
+}
+
+const describeOperationWait = (name: string | undefined): ReplacementObstacle | undefined =>
+  name === undefined
+    ? undefined
+    : { reason: "Waiting", message: `Waiting for MySQLOperation ${name} to finish.` };
+
+/** The finished operations are the record, so the limit survives a restart of the controller. */
+function findRateLimit(
+  operations: readonly MySQLOperation[],
+  instance: ObservedInstance,
+  now: Date,
+): ReplacementObstacle | undefined {
+  for (const { metadata, status: { phase, completionTime = "" } = {} } of operations) {
+    const pauseMs = phase === "Cancelled" ? PAUSE_AFTER_CANCELLATION_MS : PAUSE_AFTER_REPLACEMENT_MS;
+    const until = new Date(Date.parse(completionTime) + pauseMs);
+    if (now < until)
+      return {
+        reason: "RateLimited",
+        message: `After MySQLOperation ${metadata.name} (${phase}), no replacement starts before ${formatRfc3339(until)}. ${advisePerformingRebuild(instance)}`,
+      };
+  }
+  return undefined;
+}
+
+async function requestRebuild(
+  context: ReconcileContext,
+  { name: instance }: ObservedInstance,
+  cause: string,
+): Promise<MySQLOperation> {
+  const { cluster, kube, name, namespace, now } = context;
+  // Two controllers that run at once choose the same name, so only one of them creates an operation.
+  const period = Math.floor(now.getTime() / PAUSE_AFTER_CANCELLATION_MS);
+  const operation: MySQLOperation = {
+    ...OPERATION_TYPE,
+    metadata: {
+      name: `${name}-replace-${period}`,
+      namespace,
+      labels: { [LABEL.cluster]: name, [LABEL.replaces]: instance },
+    },
+    // A healthy majority is enough. Without `force`, two lost members would wait for each other.
+    spec: { cluster: name, type: "rebuild", rebuild: { instances: [instance] }, force: true },
+  };
+  const message = `Replacing ${instance} with MySQLOperation ${operation.metadata.name}, because ${cause}.`;
+  if (await kube.create(operation))
+    await recordKubeEvents(context, cluster, [{ reason: "ReplacingMember", message }], now);
+  return operation;
+}
+
+/** `Removing` takes the instance out of the next intent (scaling/instances/reconcile.ts). */
+function describeProgress(operation: MySQLOperation): ReplacementStatus {
+  const { metadata, status } = operation;
+  const progress = status?.conditions?.find(({ type }) => type === "Complete")?.message;
+  const started = isRemovingOldMember(operation) ? "Removing" : "Rebuilding";
+  return {
+    name: getReplacedInstanceName(operation) ?? "",
+    reason: status?.phase === "Running" ? started : "Waiting",
+    message: `MySQLOperation ${metadata.name}: ${progress ?? "The operation is about to start."}`,
+  };
+}
+
+function buildWithheldEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+  return (after.replacements ?? [])
+    .filter(({ reason }) => !REASONS_IN_PROGRESS.includes(reason))
+    .filter(({ name, reason }) => before?.replacements?.find((one) => one.name === name)?.reason !== reason)
+    .map(({ name, message }) => ({
+      reason: "ReplacementWithheld",
+      message: `${name} is not being replaced. ${message}`,
+    }));
+}
