@@ -93,6 +93,8 @@ export interface ObservedClusterState {
      */
     readonly end?: () => Promise<void>;
   };
+  /** The unresponsive or corrupt members that `failover.replaceAfter` applies to. */
+  readonly replacements: NonNullable<NonNullable<MySQLCluster["status"]>["replacements"]>;
   /** Set while `spec.stopped` is true. `waitsFor` is absent once all pods are gone. */
   readonly stop: { readonly waitsFor?: string };
   /** Absent if binary logs are not archived. */
