@@ -24,7 +24,7 @@ export const getProxyDaemonSetRef = (clusterName: string) => ({
   kind: "DaemonSet",
 });
 
-export const readProxyDeployment = (context: ReconcileContext): Promise<ProxyDeployment | undefined> =>
+const readProxyDeployment = (context: ReconcileContext): Promise<ProxyDeployment | undefined> =>
   readOwnedObject<ProxyDeployment>(context, getProxyDeploymentRef(context.name));
 
 export const readProxyDaemonSet = (context: ReconcileContext): Promise<ProxyDaemonSet | undefined> =>
