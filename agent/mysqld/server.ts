@@ -4,6 +4,7 @@
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { CORRUPTION_QUERY_TIMEOUT_MS, CorruptionMonitor } from "../health/corruption";
 import { LateWriterGate } from "./lateWriters";
 import type { MemberId } from "../topology/member";
 import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
@@ -51,6 +52,7 @@ export class MysqldServer {
   /** Decides when this member may admit readers while it is not the primary. */
   readonly lateWriters: LateWriterGate;
   readonly oomKills = new OomKillDetector();
+  readonly corruption: CorruptionMonitor;
   readonly borrowed = new AuditExcludedLogins();
   readonly logins = new SwitchoverLoginHold(() => this.session("open"));
   /**
@@ -168,7 +170,14 @@ export class MysqldServer {
     const { encryption, command, log } = options;
     const { datadir } = options.paths;
     this.keyring = encryption && new KeyringManager({ encryption, command, datadir, log });
+    this.corruption = new CorruptionMonitor({
+      datadir,
+      query: (sql) => this.session("corruption").query(sql, CORRUPTION_QUERY_TIMEOUT_MS),
+      lastCrash: () => this.lastEnd,
+      log,
+    });
     this.lateWriters = new LateWriterGate({
+      isCorrupt: () => this.corruption.status !== undefined,
       service: options.primaryService,
       ledUntil: () => this.ledUntil,
       lateMs: this.limits.lateMs,
