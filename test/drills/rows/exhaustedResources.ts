@@ -1,4 +1,5 @@
 /** Incidents in which MySQL runs out of memory or disk space. */
+import type { Connection } from "mysql2/promise";
 import { expect } from "vitest";
 import { resourceNames } from "../../../api/kinds/names";
 import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/csi";
@@ -34,17 +35,29 @@ const crashUntilAlerted = (drill: DrillContext, crash = runMemoryHungryClient): 
     return false;
   });
 
-/** Connects through the primary Service, so that each retry reaches the next primary. */
-async function runMemoryHungryQuery(drill: DrillContext): Promise<void> {
+/** Uses the primary Service, so that each retry reaches the next primary. */
+async function connectToPrimaryService(drill: DrillContext): Promise<Connection> {
   const ip = await readServiceIp(drill.namespace, resourceNames.primaryService(drill.cluster.name));
-  const connection = await connectWithCredentials(await readApplicationCredentials(drill.cluster), ip, 5_000);
+  return connectWithCredentials(await readApplicationCredentials(drill.cluster), ip, 5_000);
+}
+
+async function runMemoryHungryQuery(connecting: Promise<Connection>): Promise<void> {
+  const connection = await connecting;
   await connection.query({ sql: MEMORY_HUNGRY_QUERY, timeout: 60_000 }).finally(() => connection.destroy());
 }
 
 async function retryMemoryHungryQuery(drill: DrillContext): Promise<void> {
   await createMemoryHungryTable(await connectToMember(drill, "primary"));
-  await expect(runMemoryHungryQuery(drill)).rejects.toThrow(/Connection lost|ECONNRESET/);
-  await crashUntilAlerted(drill, runMemoryHungryQuery);
+  await drill.waitUntil("the query to kill two different primaries", async () => {
+    const members = (await readCluster(drill.cluster))?.status?.members ?? [];
+    if (members.filter(({ lastEnd }) => lastEnd?.reason === "OutOfMemory").length >= 2) return true;
+    const error = await runMemoryHungryQuery(connectToPrimaryService(drill)).then(() => "success", String);
+    drill.log(`the client saw: ${error}`);
+    expect(error).not.toMatch(/success|memory limit/);
+    return error;
+  });
+  // The alert counts the crashes of one member. Its shortened range is too short for them to take turns.
+  await crashUntilAlerted(drill, () => runMemoryHungryQuery(connectToMember(drill, "replica")));
 }
 
 /** Checks the events and the status, and returns the limit that the events recommend. */
@@ -77,7 +90,9 @@ async function applyRecommendedLimit(drill: DrillContext): Promise<void> {
   await drill.waitUntilHealthy();
   await drill.kubectl("wait", "mysql/shop", "--for=condition=ConfigApplied", "--timeout=120s");
   for (let retry = 0; retry < 4; retry++)
-    await expect(runMemoryHungryQuery(drill)).rejects.toThrow("Connection memory limit");
+    await expect(runMemoryHungryQuery(connectToPrimaryService(drill))).rejects.toThrow(
+      "Connection memory limit",
+    );
   expect(await readPids(), "the process IDs of mysqld").toEqual(pids);
 }
 
@@ -123,6 +138,7 @@ export const EXHAUSTED_RESOURCE_DRILLS: readonly Drill[] = [
       config: { innodb_redo_log_capacity: "64M" },
     }),
     stages: [{ act: retryMemoryHungryQuery, alerts: ["PorpoiseMemberRestarting"] }],
+    possibleAlerts: ["PorpoiseManyFailovers", "PorpoiseWritesMissTheirGoal"],
     recover: applyRecommendedLimit,
   },
   {
