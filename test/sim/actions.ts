@@ -280,6 +280,7 @@ function* clone(
   const { mysqld, random, env, kill, getInstanceName: instanceOf, bugs } = host;
   yield random.between(20, 300);
   const donor = selectDonor(host, verb);
+  if (donor === verb.leader && verb.avoidsLeader === true) return yield* abortClone(host, term);
   const { binlog, relay } = mysqld.volume; // Crash recovery commits all of this before the clone checks it.
   const gtids = findErrantGtids(formatGtids([...binlog, ...relay]), { ...verb, term });
   const discardEvents: MysqldActionEvent[] =

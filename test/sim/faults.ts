@@ -46,6 +46,7 @@ export type SimulatedFaultKind =
   | "backlogAndCrash"
   | "freezeLeader"
   | "cutAll"
+  | "corruptPage"
   | MembershipFault;
 
 export interface SimulatedFault {
@@ -130,13 +131,13 @@ export function generateSimulatedFaults(
     ...(isNew ? (["emptyData", "loseSemiSync", "clockStandsStill"] as const) : []),
   ];
   const later = kinds.map((kind, n) => drawRareFault(kind, new SeededRandom(seed + n), { members, spanMs }));
-  const stalls = (isNew ? LAG_AND_STALL_KINDS : []).map((kind, n) =>
+  const stalls = (isNew ? DEGRADATION_KINDS : []).map((kind, n) =>
     drawRareFault(kind, new SeededRandom(seed + kinds.length + n), { members, spanMs, odds: 1 / 5 }),
   );
   return [...faults, ...later.flat(), ...stalls.flat()].sort((a, b) => a.at - b.at);
 }
 
-const LAG_AND_STALL_KINDS = ["backlog", "backlogAndCrash", "freezeLeader", "cutAll"] as const;
+const DEGRADATION_KINDS = ["backlog", "backlogAndCrash", "freezeLeader", "cutAll", "corruptPage"] as const;
 
 /**
  * By default, adds the fault to one schedule in twelve. It uses a separate generator, so that a seed's other faults stay
@@ -238,6 +239,8 @@ export function injectSimulatedFault(
     case "cutAll":
       network.cutOff(names);
       return clock.after(1.5 * ms, () => network.heal());
+    case "corruptPage":
+      return member.dataless ? undefined : member.setCorrupt(true);
     case "backlog":
       return member.startBacklog(4 * ms);
     case "backlogAndCrash": // Every member but the target lags, and then the primary's mysqld dies.
@@ -316,5 +319,6 @@ export function healSimulatedFaults(sim: ClusterSimulation): void {
     member.failingUntil = member.hangingUntil = member.slowDiskUntil = member.fullUntil = 0;
     member.stalledUntil = Math.min(member.stalledUntil, sim.clock.now);
     member.mysqld.stoppedUntil = 0;
+    member.setCorrupt(false); // The table is dropped.
   }
 }

@@ -77,6 +77,8 @@ export class SimulatedMember {
   leaseUntil = -Infinity;
   /** False for a supervisor of an earlier release, which kills mysqld when the lease expires. */
   canSuspend = true;
+  /** False for an agent of an earlier release, which ignores what other members report about corruption. */
+  knowsCorruption = true;
   /** The agent that renewed the lease. The watchdog suspends mysqld only while that agent is alive. */
   private leaseHolder: SimulatedAgent | undefined;
   private armed = false;
@@ -159,6 +161,7 @@ export class SimulatedMember {
       unsafeData: this.mysqld.volume.unsafe,
       canSuspend: this.canSuspend,
     });
+    this.reportCorruption();
     if (this.held === undefined) this.postIntent();
     else this.agent?.post(this.held);
   }
@@ -367,7 +370,21 @@ export class SimulatedMember {
   // ------------------------------------------------------------ agent inputs and outputs
 
   receive(message: RaftMessage): void {
-    this.agent?.post({ type: "message", message });
+    const isIgnored = !this.knowsCorruption && "isCorrupt" in message;
+    this.agent?.post({
+      type: "message",
+      message: isIgnored ? { ...message, isCorrupt: undefined } : message,
+    });
+  }
+
+  setCorrupt(corrupt: boolean): void {
+    this.mysqld.volume.corrupt = corrupt;
+    this.reportCorruption();
+  }
+
+  private reportCorruption(): void {
+    const isCorrupt = this.mysqld.volume.corrupt;
+    if (isCorrupt !== (this.agent?.state.isCorrupt ?? false)) this.post({ type: "corruption", isCorrupt });
   }
 
   post(event: RaftEvent): void {
@@ -377,6 +394,7 @@ export class SimulatedMember {
   observe(): void {
     const { mysqld, agent } = this;
     if (agent === undefined || !mysqld.up || agent.port.ownsMysqld) return;
+    this.reportCorruption();
     const serving = !mysqld.offline && mysqld.receiver !== undefined;
     const { length } = mysqld.volume.relay;
     const lagMs = length > 0 && this.hasBacklog ? this.sim.clock.now - this.backlog.from : length * 2;

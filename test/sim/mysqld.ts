@@ -40,6 +40,8 @@ export class SimulatedVolume {
   relay: SimulatedTransaction[] = [];
   /** An unfinished CLONE has deleted the old data without completing the new data. */
   broken = false;
+  /** InnoDB has reported a corrupt page. */
+  corrupt = false;
   /** Flushing is relaxed, so a power loss may lose the most recent transactions. */
   relaxed = false;
   /** Power was lost while flushing was relaxed. Every agent start sees this until mysqld has started. */
@@ -330,6 +332,7 @@ export class SimulatedMysqld {
     const copy = new SimulatedVolume(uuid);
     copy.binlog = donor.volume.binlog.slice(0, donor.volume.committed);
     copy.committed = copy.binlog.length;
+    copy.corrupt = donor.volume.corrupt;
     for (const instance of donor.locked) this.locked.add(instance); // Accounts are data, too.
     this.volume = copy;
   }

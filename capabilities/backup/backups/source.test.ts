@@ -20,6 +20,8 @@ const observedInstance = (
   ...more,
 });
 const primary = observedInstance("shop-0", { role: "primary" });
+const CORRUPT = { corruption: { since: "2026-11-21T11:00:00Z", tables: ["shop.orders"] } };
+const corruptPrimary = observedInstance("shop-0", { role: "primary", ...CORRUPT });
 const learner = (name: string, status: Partial<MemberStatus> = {}) =>
   observedInstance(name, { role: "learner", ...status }, { kind: "learner", group: "eu" });
 
@@ -42,6 +44,13 @@ describe("backup source selection chooses", () => {
       [primary, observedInstance("shop-1", null), learner("shop-eu-0")],
       undefined,
       "shop-eu-0 (replica)",
+    ],
+    ["a corrupt primary that is the only instance", [corruptPrimary], undefined, "shop-0 (primary)"],
+    [
+      "an intact replica instead of a corrupt primary",
+      [corruptPrimary, observedInstance("shop-1", CORRUPT), observedInstance("shop-2")],
+      "primary",
+      "shop-2 (replica)",
     ],
     ["the only instance", [primary], undefined, "shop-0 (primary)"],
     [
@@ -77,6 +86,7 @@ describe("backup source selection waits when", () => {
       undefined,
       /shop-1 has errant transactions/,
     ],
+    ["the requested primary is corrupt", [corruptPrimary, observedInstance("shop-1")], 0, /has corrupt data/],
     [
       "the only replica is delayed",
       [primary, learner("shop-late-0", { delayMs: 3_600_000 })],

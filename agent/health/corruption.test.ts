@@ -1,0 +1,138 @@
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { selectIntactDonor } from "../group/cloneDecision";
+import { CorruptionMonitor } from "./corruption";
+import { createCorruptionHandOver } from "./corruptionHandOver";
+import { parseCorruptionMessage, toTableName } from "./corruptionMessages";
+
+const PAGE = "[page id: space=7, page number=20]";
+const CHECKSUM_ERROR = `Database page corruption on disk or a failed file read of page ${PAGE}. You may have to recover from a backup.`;
+const CHECKSUM_LINE = `2026-12-30T21:00:00.000000Z 9 [ERROR] [MY-011906] [InnoDB] ${CHECKSUM_ERROR}`;
+
+test.each([
+  CHECKSUM_ERROR,
+  `[FATAL] Unable to read page ${PAGE} into the buffer pool after 100 attempts.`,
+  `Space id and page number stored in the page read in are [page id: space=3, page number=1], should be ${PAGE}`,
+  "Apparent corruption in space 7 page 20 index `PRIMARY`",
+  `Index corruption: rec offs 128 next offs 0, page ${PAGE}, index \`k\` of table \`a\`.\`t\`.`,
+])("recognises the page in: %s", (message) => {
+  expect(parseCorruptionMessage(message)).toEqual({ space: 7, page: 20 });
+});
+
+test.each([
+  `Database page corruption or a failed file read of page ${PAGE}. Trying to recover it from the doublewrite file.`,
+  `Cannot add field \`v\` in table \`a\`.\`${CHECKSUM_ERROR}\``,
+  `Table \`a\n${CHECKSUM_ERROR}\``,
+  "Apparent corruption in space 9999999999 page 1",
+])("ignores: %s", (message) => {
+  expect(parseCorruptionMessage(message)).toBeUndefined();
+});
+
+test.each([
+  ["shop/orders", "shop.orders"],
+  ["shop/orders#p#p0#sp#s1", "shop.orders"],
+  ["innodb_undo_001", "innodb_undo_001"],
+])("reports the tablespace %s as %s", (tablespace, table) => {
+  expect(toTableName(tablespace)).toBe(table);
+});
+
+function createServer() {
+  const datadir = mkdtempSync(join(tmpdir(), "corruption-"));
+  onTestFinished(() => rmSync(datadir, { recursive: true, force: true }));
+  const server = {
+    datadir,
+    errors: [] as string[],
+    tablespaces: [{ id: 7, name: "shop/orders" }] as { id: number; name: string }[] | undefined,
+    crash: [] as string[],
+    loads: 0,
+  };
+  const query = async (sql: string) => {
+    if (sql.includes("latest_write")) return [{ Value: String(server.errors.length) }];
+    if (sql.includes("error_log")) return server.errors.map((message) => ({ message }));
+    if (sql.includes("load_now")) server.loads += 1;
+    if (sql.includes("buffer_pool")) return [{ file: "ib_buffer_pool" }];
+    return server.tablespaces ?? Promise.reject(new Error("timed out"));
+  };
+  const lastCrash = () => ({ at: "then", errors: server.crash });
+  return {
+    server,
+    startAgent: () => new CorruptionMonitor({ datadir, query, lastCrash, log: () => undefined }),
+  };
+}
+
+test("corruption survives restarts, and ends when its tablespace is gone", async () => {
+  const { server, startAgent } = createServer();
+  const first = startAgent();
+  server.errors = [CHECKSUM_ERROR];
+  await first.poll();
+  expect(first.status?.tables).toEqual(["shop.orders"]);
+  const second = startAgent();
+  expect(second.status).toEqual(first.status);
+  server.tablespaces = [];
+  for (let poll = 0; poll < 5; poll++) await second.poll();
+  const third = startAgent();
+  await third.poll();
+  expect([second.status, third.status]).toEqual([undefined, undefined]);
+});
+
+test("corruption is reported even if mysqld cannot name the table and the disk cannot store the record", async () => {
+  const { server, startAgent } = createServer();
+  const monitor = startAgent();
+  Object.assign(server, { errors: [CHECKSUM_ERROR], tablespaces: undefined });
+  rmSync(server.datadir, { recursive: true });
+  await monitor.poll();
+  expect(monitor.status?.tables).toEqual([]);
+});
+
+test("the lines before a crash only make InnoDB read the page again, once", async () => {
+  const { server, startAgent } = createServer();
+  const monitor = startAgent();
+  server.crash = [CHECKSUM_LINE];
+  await monitor.poll();
+  await monitor.poll();
+  expect([monitor.status, server.loads]).toEqual([undefined, 1]);
+  expect(readFileSync(join(server.datadir, "ib_buffer_pool"), "utf8")).toBe("7,20\n");
+});
+
+test("a start that fails on a corrupt page is recorded until a clone replaces the data", async () => {
+  const { startAgent } = createServer();
+  const monitor = startAgent();
+  await monitor.recordFailedStart([CHECKSUM_LINE.replace("[InnoDB]", "[Server]")]);
+  expect(monitor.status).toBeUndefined();
+  await monitor.recordFailedStart([CHECKSUM_LINE]);
+  expect(startAgent().status).toBeDefined();
+  await monitor.clear();
+  expect([monitor.status, startAgent().status]).toEqual([undefined, undefined]);
+});
+
+test.each([
+  ["once a minute", {}, 2],
+  ["not without automatic failover", { isAutomatic: false }, 0],
+  ["not without an intact target", { target: { reason: "shop-1 has corrupt data" } }, 0],
+])("a corrupt primary hands over %s", (_, change, expected) => {
+  const { isAutomatic, target } = { isAutomatic: true, target: { to: "shop-1" }, ...change };
+  let [now, transfers] = [0, 0];
+  const handOver = createCorruptionHandOver({
+    topology: {
+      canCommit: () => true,
+      selectSwitchoverTarget: () => target,
+      transfer: () => void transfers++,
+    },
+    isAutomatic: () => isAutomatic,
+    now: () => now,
+  });
+  for (; now < 100_000; now += 1_000) handOver();
+  expect(transfers).toBe(expected);
+});
+
+test.each([
+  ["MySQL's choice if no member is corrupt", [], undefined],
+  ["an intact secondary", ["b"], "c"],
+  ["the primary if only it is intact", ["b", "c"], "a"],
+  ["MySQL's choice if every member is corrupt", ["a", "b", "c"], undefined],
+])("a member that joins a group clones %s", (_, corrupt: string[], donor) => {
+  const members = ["a", "b", "c"].map((from) => ({ from, primary: "a", isCorrupt: corrupt.includes(from) }));
+  expect(selectIntactDonor(members)).toBe(donor);
+});

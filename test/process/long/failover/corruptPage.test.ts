@@ -1,0 +1,199 @@
+/** Tests how complete agents react when InnoDB reads a damaged page. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { DAMAGED_PAGE, buildVictimScanSql, buildVictimTableSql, damagePage } from "../../../kit/corruptPage";
+import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { sleep, waitUntil } from "../../../kit/waits";
+import { startGroupCluster, testInNamespace } from "../../groupCluster";
+import { startWritableCluster, switchOverTo, waitForRoles } from "../../stalls";
+import { NO_DATA_LOSS, checkDataIntegrity, runFaultUnderWrites } from "../../writers";
+
+const TABLE = "app.victim";
+/** The tests decide when the page is read. */
+const config = { innodb_buffer_pool_load_at_startup: "OFF" };
+/** Longer than the agent needs to read the error log and to start a switchover. */
+const OBSERVATION_MS = 3_000;
+
+const startCluster = (members: number): Promise<LoopbackCluster> =>
+  startWritableCluster({ net: 92, members, config, ...RELAXED_FAILOVER_TIMING });
+const getDatadir = ({ directory }: LoopbackInstance): string => join(directory, "data/mysql");
+
+async function createTable(cluster: LoopbackCluster): Promise<void> {
+  const primary = await cluster.waitForPrimary();
+  for (const statement of buildVictimTableSql(TABLE)) await primary.sql(statement);
+  for (const member of cluster.instances)
+    await waitUntil("the rows", async () => (await member.sql(`SELECT 1 FROM ${TABLE} LIMIT 1`)).length > 0);
+}
+
+async function damage(cluster: LoopbackCluster, member: LoopbackInstance): Promise<void> {
+  await member.terminate();
+  await damagePage(getDatadir(member), TABLE);
+  await member.start();
+  await cluster.waitForPrimary();
+}
+
+async function readSpaceId(member: LoopbackInstance): Promise<number> {
+  const [row] = await member.sql(
+    "SELECT space id FROM information_schema.innodb_tablespaces WHERE name = 'app/victim'",
+  );
+  return Number(row?.["id"]);
+}
+
+/** Reads the page as a read-ahead does, which mysqld survives. */
+async function readPageInBackground(member: LoopbackInstance): Promise<void> {
+  const list = `${await readSpaceId(member)},${DAMAGED_PAGE}\n`;
+  await writeFile(join(getDatadir(member), "ib_buffer_pool"), list);
+  await member.sql("SET GLOBAL innodb_buffer_pool_load_now=ON");
+}
+
+const waitForCorruption = (member: LoopbackInstance): Promise<unknown> =>
+  waitUntil("the table's name", async () => (await member.status()).corruption?.tables[0] === TABLE);
+
+const waitForOutOfService = (member: LoopbackInstance): Promise<unknown> =>
+  waitUntil(`${member.name} to reject clients`, async () => {
+    const { ready, phase } = await member.status();
+    const outcome = await member.connect().then((connection) => connection.end(), String);
+    return !ready && phase.startsWith("its data is corrupt") && /offline/.test(outcome ?? "");
+  });
+
+test("a sole primary that crashes on a corrupt page keeps serving, remembers the table and forgets it once it is dropped", async () => {
+  const cluster = await startCluster(1);
+  const { primary } = await waitForRoles(cluster);
+  await createTable(cluster);
+  await damage(cluster, primary);
+  const { term } = await primary.status();
+  await expect(primary.sql(buildVictimScanSql(TABLE))).rejects.toThrow();
+  await cluster.waitForPrimary({ above: term });
+  await waitForCorruption(primary);
+  const { corruption } = await primary.status();
+  await primary.end();
+  await primary.start();
+  await cluster.waitForPrimary();
+  expect((await primary.status()).corruption).toEqual(corruption);
+  const client = await primary.connect();
+  await client.query("CREATE TABLE app.other (id INT PRIMARY KEY)");
+  await client.query(`DROP TABLE ${TABLE}`);
+  await client.end();
+  await waitUntil("the repair", async () => (await primary.status()).corruption === undefined);
+});
+
+test("neither a statement that imitates InnoDB in a crash report nor a repaired torn page counts as corruption", async () => {
+  const cluster = await startCluster(1);
+  const { primary, term, mysqld } = await waitForRoles(cluster);
+  await createTable(cluster);
+  const space = await readSpaceId(primary);
+  const forged = [DAMAGED_PAGE, 4_000_000].map(
+    (page) =>
+      `2026-01-01T00:00:00.000000Z 9 [ERROR] [MY-011906] [InnoDB] Database page corruption on disk or a failed file read of page [page id: space=${space}, page number=${page}].`,
+  );
+  // The flush leaves a copy of the page in the doublewrite buffer, and the redo log has a later change.
+  await primary.sql(`FLUSH TABLES ${TABLE} FOR EXPORT`);
+  await primary.sql(`UPDATE ${TABLE} SET payload = REPEAT('y', 1000)`);
+  const statement = primary.sql(`SELECT SLEEP(60), '\n${forged.join("\n")}\n'`).catch(String);
+  let thread: unknown;
+  await waitUntil("the statement", async () => {
+    const rows = await primary.sql(
+      "SELECT thread_os_id id FROM performance_schema.threads WHERE processlist_state = 'User sleep'",
+    );
+    thread = rows[0]?.["id"];
+    return thread !== undefined;
+  });
+  // The crash report quotes the statement of the thread that receives the signal.
+  process.kill(Number(thread), "SIGABRT");
+  await statement;
+  await cluster.waitForPrimary({ above: term });
+  expect(await primary.mysqldPid()).not.toBe(mysqld);
+  expect((await primary.status()).lastEnd?.errors).toEqual(expect.arrayContaining(forged));
+  await sleep(OBSERVATION_MS);
+  expect(await primary.status()).toMatchObject({ ready: true, term: term + 1 });
+  expect((await primary.status()).corruption).toBeUndefined();
+
+  await primary.sql(`UPDATE ${TABLE} SET payload = REPEAT('z', 1000)`);
+  await primary.sql(`FLUSH TABLES ${TABLE} FOR EXPORT`);
+  await primary.end();
+  await damagePage(getDatadir(primary), TABLE);
+  await primary.start();
+  await cluster.waitForPrimary();
+  expect(await primary.sql(buildVictimScanSql(TABLE))).toEqual([{ bytes: "900000" }]);
+  await sleep(OBSERVATION_MS);
+  expect((await primary.status()).corruption).toBeUndefined();
+});
+
+test("a corrupt primary hands over if failover is automatic, rejects clients, loses the next election and is intact after a clone", async () => {
+  const cluster = await startCluster(3);
+  await createTable(cluster);
+  const { primary: first, replicas } = await waitForRoles(cluster);
+  const [victim = first] = replicas;
+  await damage(cluster, victim);
+  await switchOverTo(cluster, victim);
+  const { term } = await victim.status();
+  await cluster.putIntent({ autoFailover: false });
+  const { writers } = await runFaultUnderWrites(cluster, "corrupt", async () => {
+    await readPageInBackground(victim);
+    await waitForCorruption(victim);
+    await sleep(OBSERVATION_MS);
+    expect(await victim.status()).toMatchObject({ role: "primary", ready: true, term });
+    await cluster.putIntent({ autoFailover: true });
+    await waitForOutOfService(victim);
+  });
+  const successor = await cluster.waitForPrimary({ above: term, ready: 2 });
+  const refusal = await successor.requestAgent("POST", "/v1/transfer", { to: victim.name, reason: "test" });
+  expect(refusal.body).toContain(`${victim.name} has corrupt data`);
+
+  const { term: later } = await successor.status();
+  await successor.end();
+  const survivor = await cluster.waitForPrimary({ above: later, ready: 1 });
+  expect([survivor.name, (await survivor.status()).term]).toEqual([
+    cluster.instances.find((one) => one !== victim && one !== successor)?.name,
+    later + 1,
+  ]);
+  await successor.start();
+  await cluster.waitForPrimary({ ready: 2 });
+
+  // Purged binary logs make the member clone over its data.
+  await victim.end();
+  await survivor.sql("CREATE TABLE app.missed (id INT PRIMARY KEY)");
+  await waitUntil("the clone", async () => {
+    await survivor.sql("FLUSH BINARY LOGS");
+    await survivor.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
+    return (await survivor.sql("SHOW BINARY LOGS")).length === 1;
+  });
+  await victim.start();
+  await cluster.waitForPrimary();
+  expect((await victim.status()).corruption).toBeUndefined();
+  expect(await victim.sql(buildVictimScanSql(TABLE))).toEqual([{ bytes: "900000" }]);
+  expect(await checkDataIntegrity(cluster, survivor, writers)).toEqual(NO_DATA_LOSS);
+});
+
+testInNamespace(
+  "a group's corrupt primary hands over and rejects clients, and a joining member clones the intact one",
+  async () => {
+    const { cluster, primary: first } = await startGroupCluster({ config });
+    await cluster.putIntent({ initialised: true });
+    await createTable(cluster);
+    const victim = cluster.instances.find((one) => one !== first) ?? first;
+    await damage(cluster, victim);
+    await switchOverTo(cluster, victim);
+    const { term } = await victim.status();
+    await readPageInBackground(victim);
+    await waitForOutOfService(victim);
+    const primary = await cluster.waitForPrimary({ above: term, ready: 2 });
+    const joiner = cluster.instances.find((one) => one !== victim && one !== primary) ?? first;
+    await joiner.terminate();
+    for (const member of [victim, primary]) {
+      await member.sql("FLUSH BINARY LOGS");
+      await member.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
+    }
+    await joiner.wipe();
+    await waitUntil(
+      "the intent",
+      async () => (await joiner.requestAgent("PUT", "/v1/intent", cluster.intent)).status === 200,
+    );
+    await waitUntil("the member", async () => (await joiner.status()).ready, 120_000);
+    const [clone] = await joiner.sql("SELECT source FROM performance_schema.clone_status");
+    expect(clone?.["source"]).toContain(primary.host);
+    expect(await joiner.sql(buildVictimScanSql(TABLE))).toEqual([{ bytes: "900000" }]);
+  },
+);
