@@ -4,7 +4,7 @@
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CORRUPTION_QUERY_TIMEOUT_MS, CorruptionMonitor } from "../health/corruption";
+import { CORRUPTION_QUERY_TIMEOUT_MS, CorruptionMonitor } from "./corruption";
 import { LateWriterGate } from "./lateWriters";
 import type { MemberId } from "../topology/member";
 import type { MysqldExit, SupervisorState } from "../supervisor/protocol";

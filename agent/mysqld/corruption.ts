@@ -9,7 +9,7 @@ import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Corruption } from "../../api/wire/corruption";
 import { getErrorMessage } from "../../lib/errorMessage";
-import type { SqlRow } from "../mysqld/session";
+import type { SqlRow } from "./session";
 import { createSerialQueue } from "../serialQueue";
 import { listPagesInErrorLines, parseCorruptionMessage, toTableName } from "./corruptionMessages";
 import {

@@ -2,9 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { selectIntactDonor } from "../group/cloneDecision";
 import { CorruptionMonitor } from "./corruption";
-import { createCorruptionHandOver } from "./corruptionHandOver";
 import { parseCorruptionMessage, toTableName } from "./corruptionMessages";
 
 const PAGE = "[page id: space=7, page number=20]";
@@ -105,34 +103,4 @@ test("a start that fails on a corrupt page is recorded until a clone replaces th
   expect(startAgent().status).toBeDefined();
   await monitor.clear();
   expect([monitor.status, startAgent().status]).toEqual([undefined, undefined]);
-});
-
-test.each([
-  ["once a minute", {}, 2],
-  ["not without automatic failover", { isAutomatic: false }, 0],
-  ["not without an intact target", { target: { reason: "shop-1 has corrupt data" } }, 0],
-])("a corrupt primary hands over %s", (_, change, expected) => {
-  const { isAutomatic, target } = { isAutomatic: true, target: { to: "shop-1" }, ...change };
-  let [now, transfers] = [0, 0];
-  const handOver = createCorruptionHandOver({
-    topology: {
-      canCommit: () => true,
-      selectSwitchoverTarget: () => target,
-      transfer: () => void transfers++,
-    },
-    isAutomatic: () => isAutomatic,
-    now: () => now,
-  });
-  for (; now < 100_000; now += 1_000) handOver();
-  expect(transfers).toBe(expected);
-});
-
-test.each([
-  ["MySQL's choice if no member is corrupt", [], undefined],
-  ["an intact secondary", ["b"], "c"],
-  ["the primary if only it is intact", ["b", "c"], "a"],
-  ["MySQL's choice if every member is corrupt", ["a", "b", "c"], undefined],
-])("a member that joins a group clones %s", (_, corrupt: string[], donor) => {
-  const members = ["a", "b", "c"].map((from) => ({ from, primary: "a", isCorrupt: corrupt.includes(from) }));
-  expect(selectIntactDonor(members)).toBe(donor);
 });
