@@ -8,6 +8,7 @@ import { getErrorMessage } from "../../lib/errorMessage";
 import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
+import { watchMysqldMemory, type MemoryWatcher } from "../health/memory";
 import type { DesiredAccounts } from "../../api/wire/users";
 import { createDiskIo } from "../health/diskIo";
 import { DISK_PROBE_INTERVAL_MS, DiskProbe } from "../health/diskProbe";
@@ -53,6 +54,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
   protected readonly optionManager: DynamicOptionManager;
   protected readonly scheduler: EventSchedulerManager;
   protected readonly site: SiteRoleManager;
+  private readonly memory: MemoryWatcher;
   /** Provisions the accounts from the Secrets if this member is the primary. */
   private readonly provision: () => Promise<void>;
   private readonly disconnectRemoteRoot: () => Promise<void>;
@@ -112,6 +114,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       this.runSerialised(failureMessage, work),
     );
     limitTemporaryFiles(this.server);
+    this.memory = watchMysqldMemory(this.server);
     enforceBinlogSizeLimit(this.server, isResponsive);
     const diskIo = createDiskIo(join(dirname(options.paths.datadir), "disk-probe"));
     this.diskProbe = new DiskProbe(diskIo, () => performance.now(), options.log);
@@ -179,7 +182,8 @@ export abstract class ManagedMysqld implements MemberMysqld {
   }
 
   snapshot(): MysqldSnapshot {
-    const { runningPid: pid, membersPort, certificates, certificateEndsAt, lastEnd } = this.server;
+    const { runningPid: pid, membersPort, certificates, certificateEndsAt } = this.server;
+    const lastEnd = this.memory.explainLastEnd();
     const { keyring, tablespaces, encryptionError, startupFailure } = this.server;
     const openTerm = this.openTerm();
     const names = this.server.reservedNames.map(({ secret, key }) => `${secret}/${key}`);
