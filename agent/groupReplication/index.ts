@@ -18,6 +18,7 @@ import { MysqldUsageSampler } from "../replication/usageSampler";
 import { ManagedMysqld } from "../replication/managedMysqld";
 import { updateReplicationLag, UNKNOWN_REPLICATION_LAG } from "../replication/lag";
 import { LagCauseDetector } from "../replication/lagCause";
+import { cloneFromGroupMember } from "../replication/actions/clone";
 import { drainPrimary } from "../replication/actions/quiesce";
 import { stopRemoteChannelForSwitchover } from "../replication/actions/remoteCluster";
 import { loadSiteDemotion, readSiteWriterRows, isReadOnlyBySiteRole } from "../site/rows";
@@ -139,6 +140,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     const copied = (await this.server.readProcessState()).lastExit?.code === MYSQLD_RESTART_EXIT_CODE;
     await this.server.withoutExitReports(async () => {
       if (copied) await removeDoublewriteFiles(this.options.paths.datadir);
+      if (copied) await this.server.corruption.clear();
       await (isGivenUp ? bootMysqldForClone(this.server) : bootMysqld(this.server));
     });
     this.optionManager.set();
@@ -202,6 +204,10 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   async join(joinSettings: GroupJoinSettings): Promise<void> {
     await this.prepare(joinSettings);
     await this.startGroupReplication();
+  }
+
+  cloneFrom(donor: MemberId): Promise<void> {
+    return cloneFromGroupMember(this.server, donor);
   }
 
   async abortJoin(): Promise<void> {

@@ -48,6 +48,7 @@ export interface MysqldSnapshot {
   readonly startupFailure?: string;
   /** Classifies the error of the last attempt to start mysqld, if it has a specific reason. */
   readonly startErrorReason?: MemberStatus["causeReason"];
+  readonly corruption?: MemberStatus["corruption"];
   readonly clone?: MemberStatus["clone"];
   readonly lastEnd?: MemberStatus["lastEnd"];
   readonly certificates?: Omit<NonNullable<MemberStatus["certificates"]>, "agent">;

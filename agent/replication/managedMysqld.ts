@@ -10,6 +10,7 @@ import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import { watchMysqldMemory, type MemoryWatcher } from "../health/memory";
 import type { DesiredAccounts } from "../../api/wire/users";
+import { CORRUPTION_POLL_INTERVAL_MS } from "../mysqld/corruption";
 import { createDiskIo } from "../health/diskIo";
 import { DISK_PROBE_INTERVAL_MS, DiskProbe } from "../health/diskProbe";
 import { enforceBinlogSizeLimit } from "../mysqld/binlogLimit";
@@ -122,6 +123,10 @@ export abstract class ManagedMysqld implements MemberMysqld {
       () => (this.server.runningPid === undefined ? this.diskProbe.reset() : void this.diskProbe.tick()),
       DISK_PROBE_INTERVAL_MS,
     );
+    pollOnSharedTimer(
+      () => isResponsive() && void this.server.corruption.poll(),
+      CORRUPTION_POLL_INTERVAL_MS,
+    );
     const { keyring, limits } = this.server;
     if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.filesMs).unref();
     if (keyring) watchTablespaceEncryption(this.server, isResponsive);
@@ -204,6 +209,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
         tablespaces: tablespaces && { ...tablespaces, error: encryptionError },
       },
       startupFailure,
+      corruption: this.server.corruption.status,
       startErrorReason: this.server.startErrorReason,
       clone: this.server.cloneProgress && buildCloneStatus(this.server.cloneProgress),
       site: this.site.status,

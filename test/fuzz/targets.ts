@@ -55,6 +55,7 @@ import {
 } from "../samples/raft";
 import { mutateSampleBytes, mutateSampleJson } from "./mutate";
 import { checkRowPacket, DUMP_SECTION_CORPUS, listDumpSections, ROW_PACKET_CORPUS } from "./bulkLoad";
+import { checkCorruptionLine, CORRUPTION_LINE_CORPUS } from "./corruptionMessages";
 import * as samples from "./corpus";
 import { checkDifferentialStreams, generateDifferentialSeed } from "./differentials";
 import { checkRedaction, corruptLoggedChanges, listAllTransactions } from "./transactionSearch";
@@ -276,6 +277,11 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     read: asText((text) =>
       assert(Object.values(parseDiskCounters(text, "7:1") ?? {}).every((n) => Number.isFinite(n) && n >= 0)),
     ),
+  },
+  {
+    name: "corruption messages",
+    generateInput: createByteMutator(CORRUPTION_LINE_CORPUS),
+    read: asText(checkCorruptionLine),
   },
   { name: "gtids", generateInput: createByteMutator(samples.GTID_SET_CORPUS), read: asText(checkGtidSet) },
   {
