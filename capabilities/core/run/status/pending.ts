@@ -30,6 +30,7 @@ export function listPendingChanges({
     ...(scheduledStop === undefined
       ? []
       : [`Stopping the cluster on schedule: waiting for ${scheduledStop}`]),
+    ...(observed.replacements ?? []).map(({ name, message }) => `Replacement of ${name}: ${message}`),
     ...listMembershipChanges({ observed, members }),
     ...describeVolumeChanges(observed),
     ...(observed.monitoring?.waitsFor === undefined
