@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findMissingAptPackages } from "../scripts/lib/apt";
 import { parseContainerdTasks } from "./containers";
-import { buildPartitionRules, findCgroupFreezer, matchesProcessName } from "./faults";
+import { buildPartitionRules, buildWriteLimit, findCgroupFreezer, matchesProcessName } from "./faults";
 import { parsePodReference } from "./kube";
 
 describe("matching a fault's target process by name", () => {
@@ -57,4 +57,13 @@ test("a pod's freezer is found with cgroup v1 and v2, and no cgroup outside the 
   );
   expect(findCgroupFreezer("0::/pp-node1/a\n").file).toBe("/sys/fs/cgroup/pp-node1/a/cgroup.freeze");
   expect(() => findCgroupFreezer("6:freezer:/\n")).toThrow("does not belong to the sandbox");
+});
+
+test("a write limit is set and removed with cgroup v1 and v2, and only inside the sandbox", () => {
+  expect(buildWriteLimit("7:blkio:/pp-node1/a\n0::/\n", "7:3", 20)).toEqual({
+    file: "/sys/fs/cgroup/blkio/pp-node1/a/blkio.throttle.write_iops_device",
+    line: "7:3 20",
+  });
+  expect(buildWriteLimit("0::/pp-node1/a\n", "7:3", undefined).line).toBe("7:3 wiops=max");
+  expect(() => buildWriteLimit("7:blkio:/\n", "7:3", 20)).toThrow("does not belong to the sandbox");
 });

@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { formatDeviceNumber } from "../agent/health/diskIo";
 import { getSandboxNode, getSandboxPaths } from "./config";
 import { findRunningPod, listContainerProcesses, type RunningPod } from "./containers";
 import { kubectl, getPodIp, parsePodReference } from "./kube";
@@ -90,12 +91,17 @@ export async function preparePodFreeze(pod: string): Promise<PreparedFault> {
 
 /** Returns the freezer's control file and its two values, from the contents of /proc/PID/cgroup. */
 export function findCgroupFreezer(cgroups: string): { file: string; frozen: string; thawed: string } {
-  const v1 = /^\d+:freezer:(.*)$/m.exec(cgroups)?.[1];
-  const path = v1 ?? /^0::(.*)$/m.exec(cgroups)?.[1];
-  if (!path?.startsWith("/pp-node")) throw new Error(`the cgroup ${path} does not belong to the sandbox`);
-  return v1 === undefined
+  const { path, isV1 } = findSandboxCgroup(cgroups, "freezer");
+  return !isV1
     ? { file: `/sys/fs/cgroup${path}/cgroup.freeze`, frozen: "1", thawed: "0" }
     : { file: `/sys/fs/cgroup/freezer${path}/freezer.state`, frozen: "FROZEN", thawed: "THAWED" };
+}
+
+function findSandboxCgroup(cgroups: string, controller: string): { path: string; isV1: boolean } {
+  const v1 = new RegExp(`^\\d+:${controller}:(.*)$`, "m").exec(cgroups)?.[1];
+  const path = v1 ?? /^0::(.*)$/m.exec(cgroups)?.[1];
+  if (!path?.startsWith("/pp-node")) throw new Error(`the cgroup ${path} does not belong to the sandbox`);
+  return { path, isV1: v1 !== undefined };
 }
 
 export async function listPodProcesses(pod: string): Promise<HostProcess[]> {
@@ -262,6 +268,38 @@ export async function resolvePodPathOnHost(pod: string, path: string): Promise<s
     if (existsSync(dir)) return dir;
   }
   throw new Error(`no directory ${path} in pod ${pod}`);
+}
+
+/**
+ * Limits the writes per second from a pod's processes to the device that holds `path`. The volume must be a
+ * device of its own (csi.ts). The limit ends with `revert`, or when the container restarts.
+ */
+export async function prepareDiskThrottle(pod: string, path: string, iops: number): Promise<PreparedFault> {
+  const { dev } = statSync(await resolvePodPathOnHost(pod, path), { bigint: true });
+  if (dev === statSync(getSandboxPaths().state, { bigint: true }).dev)
+    throw new UserFacingError(
+      `Cannot throttle ${path} in pod ${pod}, because it is on this machine's own disk: use the storage class disks.`,
+    );
+  const cgroups = (await listPodProcesses(pod)).map(({ pid }) => readFileSync(`/proc/${pid}/cgroup`, "utf8"));
+  const write = async (limit: number | undefined): Promise<void> => {
+    for (const one of cgroups) {
+      const { file, line } = buildWriteLimit(one, formatDeviceNumber(dev), limit);
+      if (limit !== undefined || existsSync(file)) writeFileSync(file, line);
+    }
+  };
+  return { inject: () => write(iops), revert: () => write(undefined) };
+}
+
+/** Returns the control file and the line that sets or removes the limit, from the contents of /proc/PID/cgroup. */
+export function buildWriteLimit(
+  cgroups: string,
+  device: string,
+  iops: number | undefined,
+): { file: string; line: string } {
+  const { path, isV1 } = findSandboxCgroup(cgroups, "blkio");
+  return isV1
+    ? { file: `/sys/fs/cgroup/blkio${path}/blkio.throttle.write_iops_device`, line: `${device} ${iops ?? 0}` }
+    : { file: `/sys/fs/cgroup${path}/io.max`, line: `${device} wiops=${iops ?? "max"}` };
 }
 
 function signalApi(signal: NodeJS.Signals): void {

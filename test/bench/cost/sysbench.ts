@@ -2,11 +2,7 @@
  * `make bench-sysbench`: compares Porpoise with three semi-synchronous servers without agents, using sysbench's
  * oltp_read_write. The two alternate (ROUNDS=20 of DURATION_S=5 each). Writes docs/figures/sysbench.json.
  */
-import { execFile } from "node:child_process";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { promisify } from "node:util";
+import { installSysbench, runSysbench } from "../../kit/clients/sysbench";
 import { ensureInstalledInSandbox } from "../../kit/cluster/install";
 import { readServiceEndpoints } from "../../kit/cluster/read";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
@@ -21,21 +17,18 @@ import {
   reportCommandFailure,
   runTimedStep,
 } from "../../kit/command/terminal";
-import { DEBIAN_LIBRARY_DIRECTORY, DebianPackageSet } from "../../kit/debian";
 import { PorpoiseTrialCluster } from "../trials/porpoise";
 import type { ClientConnectionOptions } from "../trials/trialCluster";
 import { createBaselineServers } from "./baseline";
 import { measureCpuUtilisation, waitForIdleCpu } from "./cpuIdle";
 import { scheduleThroughputRound } from "./rounds";
 
-const SYSBENCH = new DebianPackageSet("sysbench", ["sysbench"]);
 const THREADS = 8;
-const DATASET = ["--tables=4", "--table-size=25000"];
 const SETUP_NAMES = ["porpoise", "semi-sync"] as const;
 type BySetup<T> = Readonly<Record<(typeof SETUP_NAMES)[number], T>>;
 
 async function main(): Promise<void> {
-  await runTimedStep("installing sysbench", () => SYSBENCH.install());
+  await runTimedStep("installing sysbench", installSysbench);
   await ensureInstalledInSandbox(runTimedStep);
   const [porpoise, baseline] = await runTimedStep("creating both clusters", () =>
     Promise.all([PorpoiseTrialCluster.start(), createBaselineServers("semi-sync", 3)]),
@@ -70,31 +63,6 @@ async function compareThroughput(targets: BySetup<ClientConnectionOptions>): Pro
       if (round > 0) rates[name].push(Number(rate));
     }
   return rates;
-}
-
-async function runSysbench(target: ClientConnectionOptions, args: readonly string[]): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), "sysbench-"));
-  const login = join(directory, "login");
-  const { host, user, password, database } = target;
-  const lines = Object.entries({ host, user, password, db: database });
-  await writeFile(login, lines.map(([name, value]) => `mysql-${name}=${value}\n`).join(""));
-  const [command, ...leading] = SYSBENCH.buildCommand("usr/bin/sysbench");
-  const script = SYSBENCH.resolvePath("usr/share/sysbench/oltp_read_write.lua");
-  const env = {
-    LUA_PATH: SYSBENCH.resolvePath("usr/share/sysbench/?.lua"),
-    MARIADB_PLUGIN_DIR: SYSBENCH.resolvePath(`${DEBIAN_LIBRARY_DIRECTORY}/libmariadb3/plugin`),
-    // The certificates do not name pod addresses.
-    MARIADB_TLS_DISABLE_PEER_VERIFICATION: "1",
-  };
-  const all = [...leading, script, `--config-file=${login}`, ...DATASET, ...args];
-  try {
-    return (await promisify(execFile)(command, all, { env })).stdout;
-  } catch (cause) {
-    const { stdout = "", stderr = "" } = cause as { stdout?: string; stderr?: string };
-    throw new Error(`sysbench failed: ${stdout}${stderr}`, { cause });
-  } finally {
-    await rm(directory, { recursive: true });
-  }
 }
 
 function publish(rates: BySetup<readonly number[]>): void {
