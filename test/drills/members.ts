@@ -1,5 +1,10 @@
 /** Finds and connects to the members of a drill's cluster. */
 import type { Connection } from "mysql2/promise";
+import { LABEL } from "../../api/kinds/labels";
+import { CONTROLLER_PODS } from "../../api/kinds/names";
+import { EXPORTER_COMPONENT } from "../../capabilities/monitoring/deployment";
+import { kubectl } from "../../sandbox/kube";
+import { switchPrimaryTo } from "../e2e/members";
 import { connectWithCredentials, readApplicationCredentials } from "../kit/clients/access";
 import { readCluster, readInstancePods } from "../kit/cluster/read";
 import type { InstancePodSnapshot } from "../kit/cluster/snapshot";
@@ -29,4 +34,21 @@ export async function connectToMember(drill: DrillContext, role: "primary" | "re
   );
   drill.cleanups.push(() => connection.destroy());
   return connection;
+}
+
+const NODE_NAMES = "jsonpath={.items[*].spec.nodeName}";
+
+/** Moves the primary to a node without the controller and the exporter, which have to report the incident. */
+export async function placePrimary(drill: DrillContext): Promise<{ primary: string; node: string }> {
+  const { namespace, app } = CONTROLLER_PODS;
+  const spared = [
+    await kubectl(["-n", namespace, "get", "pods", "-l", `app=${app}`, "-o", NODE_NAMES]),
+    await drill.kubectl("get", "pods", "-l", `${LABEL.component}=${EXPORTER_COMPONENT}`, "-o", NODE_NAMES),
+  ].flatMap((names) => names.trim().split(" "));
+  const pods = await readInstancePods(drill.cluster);
+  const { instance, node } = pods.find((pod) => !spared.includes(pod.node ?? "")) ?? {};
+  if (instance === undefined || node === undefined) throw new Error(`every member runs on ${spared.join()}`);
+  await switchPrimaryTo(drill.cluster, instance);
+  await drill.waitUntilHealthy();
+  return { primary: instance, node };
 }

@@ -10,6 +10,7 @@ import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
 import { findMember } from "../members";
 import { losePods, provideNodePool } from "../nodePool";
+import { REPLACEMENT_DRILLS } from "./replacement";
 
 export const TOTAL_LOSS_DRILL: Drill = {
   name: "total-loss",
@@ -52,6 +53,7 @@ const scaleController = (replicas: number): Promise<string> =>
 
 export const LOST_MEMBER_DRILLS: readonly Drill[] = [
   TOTAL_LOSS_DRILL,
+  ...REPLACEMENT_DRILLS,
   {
     name: "unreachable-replica",
     instances: [3],

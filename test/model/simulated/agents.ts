@@ -19,6 +19,8 @@ interface Disk {
   readonly memberId: string;
   intent?: ClusterIntent;
   lastEnd?: MemberStatus["lastEnd"];
+  /** Overrides the agent's status, for faults that are not simulated. */
+  report?: Partial<MemberStatus>;
 }
 
 interface GroupState {
@@ -89,9 +91,16 @@ export class SimulatedAgents extends FakeAgents {
     this.elect(this.listCandidates().find((name) => name !== instance) ?? instance, "mysqld-died");
   }
 
+  overrideStatus(instance: string, report: Partial<MemberStatus>): void {
+    this.findAgent(instance)!.disk.report = report;
+    this.advance();
+  }
+
   advance(): void {
     const { state, server } = this;
-    this.running = server.all<Pod>("Pod").flatMap((pod) => this.readAgent(pod));
+    this.running = server
+      .all<Pod>("Pod")
+      .flatMap((pod) => (server.isOnLostNode(pod) ? [] : this.readAgent(pod)));
     if (state.voters.length === 0 && this.running.every(({ disk }) => disk.intent))
       state.voters = this.running.map(({ disk }) => disk.memberId);
     const candidates = this.listCandidates();
@@ -202,6 +211,7 @@ export class SimulatedAgents extends FakeAgents {
           alive: this.listLiveVoters().length,
         },
       }),
+      ...disk.report,
     });
   }
 }

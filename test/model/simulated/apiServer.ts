@@ -6,12 +6,17 @@ import {
   KubeError,
   type ContainerResizeRequest,
   type KubeClient,
+  type KubeDeleteOptions,
   type KubeListQuery,
 } from "../../../lib/kube/port";
+import { isNodeReady, type KubeNode } from "../../../capabilities/core/run/preflight/nodeFit";
 import { merge, type Fields } from "../schema";
 import { applyPodDefaults, validateObject } from "./validation";
 
 export const NAMESPACE = "retail";
+
+/** Stands for the confirmation that a kubelet gives before a terminating pod is removed. */
+const KUBELET_FINALIZER = "kubelet";
 
 type Stored = KubeObject & { readonly spec?: unknown };
 
@@ -155,9 +160,17 @@ export class SimulatedApiServer implements KubeClient {
     await this.patch(ref, { spec: { containers } });
   }
 
-  async delete({ kind, name }: KubeObjectRef, uid?: string): Promise<void> {
+  async delete({ kind, name }: KubeObjectRef, uid?: string, options?: KubeDeleteOptions): Promise<void> {
     const object = this.find(kind, name);
-    if (object && (uid === undefined || uid === object.metadata.uid)) this.remove(object);
+    if (!object || (uid !== undefined && uid !== object.metadata.uid)) return;
+    if (kind !== "Pod") return this.remove(object);
+    const isHeld = this.isOnLostNode(object as Pod) && options?.graceSeconds !== 0;
+    this.remove(this.update(object, { metadata: { finalizers: isHeld ? [KUBELET_FINALIZER] : null } }));
+  }
+
+  isOnLostNode({ spec }: Pod): boolean {
+    const node = this.find<KubeNode>("Node", spec?.nodeName);
+    return spec?.nodeName !== undefined && !(node && isNodeReady(node));
   }
 
   async release(ref: KubeObjectRef, uid?: string): Promise<void> {

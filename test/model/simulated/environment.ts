@@ -48,11 +48,11 @@ const convergedBySpec = new Map<Fields, SimulatedEnvironment>();
 export class SimulatedEnvironment implements Environment {
   private readonly ports: ReconcileDependencies;
   private idleMoments = 0;
-  private reconcileErrors: string[] = [];
+  reconcileErrors: string[] = [];
 
   private constructor(
     readonly server: SimulatedApiServer,
-    private readonly agents = new SimulatedAgents(server),
+    readonly agents = new SimulatedAgents(server),
   ) {
     const settings = merge(SAMPLE_CONTROLLER_SETTINGS, { images: { engine: "mysql" } });
     const now = () => new Date(server.nowMs);
@@ -126,6 +126,13 @@ export class SimulatedEnvironment implements Environment {
     return environment;
   }
 
+  /** Returns the same cluster under a new controller, which has just listed the operations. */
+  restartController(): SimulatedEnvironment {
+    const restarted = new SimulatedEnvironment(this.server, this.agents);
+    for (const operation of this.server.all("MySQLOperation")) this.server.onChange(operation, operation);
+    return restarted;
+  }
+
   async submit(request: Request): Promise<Response> {
     const { server } = this;
     const { verb, kind, name } = request;
@@ -154,10 +161,10 @@ export class SimulatedEnvironment implements Environment {
     return { warnings: decision.warnings };
   }
 
-  async advance(): Promise<void> {
+  async advance(stepMs = CLOCK_STEPS_MS[this.idleMoments++] ?? 2_000): Promise<void> {
     const { server, agents } = this;
     const agentState = JSON.stringify(agents.state);
-    server.nowMs += CLOCK_STEPS_MS[this.idleMoments++] ?? 2_000;
+    server.nowMs += stepMs;
     this.reconcileErrors = await reconcileCluster(this.ports, `${NAMESPACE}/shop`).then(
       () => [],
       listRootCauses,

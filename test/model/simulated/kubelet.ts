@@ -86,6 +86,7 @@ export function recordWarning(
 
 /** Starts or resizes the containers of a scheduled pod. A crashing container alternates between two states. */
 export function runPod(server: SimulatedApiServer, pod: Pod): void {
+  if (server.isOnLostNode(pod)) return;
   const spec = pod.spec!;
   const mounted = listContainers(spec).flatMap(({ volumeMounts = [] }) =>
     volumeMounts.map(({ name }) => name),

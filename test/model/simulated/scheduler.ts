@@ -1,5 +1,6 @@
 /** Simulates the scheduler of a cluster with three nodes. */
 import type { V1PodAffinityTerm, V1PodSpec } from "@kubernetes/client-node";
+import { isNodeReady, type KubeNode } from "../../../capabilities/core/run/preflight/nodeFit";
 import type { KubeObject, Pod } from "../../../lib/kube/objects";
 import type { Fields } from "../schema";
 import type { SimulatedApiServer } from "./apiServer";
@@ -91,14 +92,17 @@ function findNodeMismatch(pod: Pod, node: KubeObject, neighbours: readonly Pod[]
 /** Places a pod on the emptiest node that suits it, and binds its claims to that node. */
 export function schedulePod(server: SimulatedApiServer, pod: Pod): void {
   if (pod.spec?.schedulerName !== "default-scheduler") return;
-  const candidates = NODES.map((node) => {
-    const neighbours = server.all<Pod>("Pod").filter(({ spec }) => spec?.nodeName === node.metadata.name);
-    return {
-      name: node.metadata.name,
-      load: neighbours.length,
-      mismatch: findVolumeMismatch(server, pod, node) ?? findNodeMismatch(pod, node, neighbours),
-    };
-  }).sort((a, b) => a.load - b.load);
+  const nodes = server.all<KubeNode>("Node").filter(isNodeReady);
+  const candidates = nodes
+    .map((node) => {
+      const neighbours = server.all<Pod>("Pod").filter(({ spec }) => spec?.nodeName === node.metadata.name);
+      return {
+        name: node.metadata.name,
+        load: neighbours.length,
+        mismatch: findVolumeMismatch(server, pod, node) ?? findNodeMismatch(pod, node, neighbours),
+      };
+    })
+    .sort((a, b) => a.load - b.load);
   const nodeName = candidates.find(({ mismatch }) => mismatch === undefined)?.name;
   const message = `0/3 nodes are available: ${[...new Set(candidates.map(({ mismatch }) => mismatch))].join(", ")}.`;
   const outcome =

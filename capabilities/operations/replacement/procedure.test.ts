@@ -1,0 +1,203 @@
+/** Runs automatic replacements against the simulated Kubernetes and agents, and interrupts every step. */
+import { describe, expect, test } from "vitest";
+import { LABEL } from "../../../api/kinds/labels";
+import { toObjectRef } from "../../../lib/kube/objects";
+import { KubeError } from "../../../lib/kube/port";
+import {
+  buildReplacementSpec,
+  NodeLossSimulation,
+  REPLACE_AFTER_MS,
+} from "../../../test/model/simulated/nodeLoss";
+
+const THREE = buildReplacementSpec();
+const CORRUPT = { ready: false, corruption: { since: "2026-11-21T12:00:00Z", tables: ["app.orders"] } };
+
+/** Loses the instance's node, and reconciles until the operation has been created. */
+async function requestReplacement(spec = THREE, instance = "shop-2") {
+  const cluster = await NodeLossSimulation.start(spec);
+  const old = {
+    claim: cluster.findIntactClaimUid(instance),
+    voter: cluster.findVoterId(instance),
+    pod: cluster.findPod(instance)?.metadata.uid,
+  };
+  const node = await cluster.loseNodeOf(instance);
+  await cluster.reconcile(REPLACE_AFTER_MS);
+  expect(cluster.operations).toHaveLength(1);
+  return { cluster, node, old };
+}
+
+const getResult = ({ operations: [operation] }: NodeLossSimulation): string =>
+  `${operation?.status?.phase}: ${operation?.status?.result}`;
+
+/** Simulates a controller that exits between the deletions of the volume and the pod. */
+async function interruptAfterVolumeDeletion(cluster: NodeLossSimulation): Promise<void> {
+  const { server } = cluster;
+  const remove = server.delete;
+  server.delete = async (ref, ...rest) => {
+    if (ref.kind === "Pod") throw new KubeError(0, "delete", "the controller exited");
+    return remove.call(server, ref, ...rest);
+  };
+  await cluster.reconcileUntil(() => cluster.findIntactClaimUid("shop-2") === undefined);
+  server.delete = remove;
+}
+
+test.each(["shop-0", "shop-2"])("replaces %s on another node once its node has been lost", async (name) => {
+  const { cluster, node, old } = await requestReplacement(THREE, name);
+  await cluster.settle();
+  expect(getResult(cluster)).toBe(`Succeeded: Replaced ${name} with a new member.`);
+  expect(cluster.operations[0]?.status?.steps?.map((step) => `${step.name} ${step.phase}`)).toEqual(
+    ["remove", "empty", "clone"].map((verb) => `${verb} ${name} Succeeded`),
+  );
+  expect(cluster.findPod(name)?.spec?.nodeName).not.toBe(node);
+  expect(cluster.findVoterId(name)).not.toBe(old.voter);
+  expect(cluster.status.quorum).toEqual({ voters: 3, needed: 2, alive: 3 });
+  expect(cluster.listEvents("ReplacingMember")).toEqual([expect.stringContaining(`node ${node} is lost`)]);
+});
+
+test("deletes nothing until the primary has removed and excluded the old voter", async () => {
+  const { cluster, old } = await requestReplacement();
+  const membership = { kind: "remove", member: old.voter!, stage: "silencing", since: "", waitsFor: "" };
+  cluster.agents.overrideStatus("shop-0", { membership });
+  await cluster.wait(1_000);
+  expect(cluster.findVoterId("shop-2")).toBeUndefined();
+  expect(cluster.findIntactClaimUid("shop-2")).toBe(old.claim);
+  expect(cluster.findReplacement("shop-2")).toMatchObject({
+    reason: "Removing",
+    message: expect.stringContaining("Waiting for the primary to remove shop-2 from the voters"),
+  });
+  cluster.agents.overrideStatus("shop-0", {});
+  await cluster.settle();
+  expect(getResult(cluster)).toMatch(/^Succeeded/);
+});
+
+test("keeps the instance out of the intent until its new member responds", async () => {
+  const { cluster, old } = await requestReplacement();
+  const isIntended = (): boolean =>
+    cluster.agents.running.some(({ disk }) => disk.intent?.members.some(({ name }) => name === "shop-2"));
+  await cluster.reconcileUntil(() => !isIntended());
+  expect(cluster.findIntactClaimUid("shop-2")).toBe(old.claim);
+  await cluster.reconcileUntil(isIntended);
+  expect(cluster.agents.members.get("shop-2")?.memberId).toMatch(/^shop-2\./);
+  expect(cluster.agents.members.get("shop-2")?.memberId).not.toBe(old.voter);
+});
+
+describe.each([
+  ["one controller", false],
+  ["a new controller for every reconcile", true],
+])("with %s", (_, restartsController) => {
+  test.each([0, 1, 2, 3, 4, 5, 6, 7])("the node may return after %d reconciles", async (count) => {
+    const { cluster, node, old } = await requestReplacement();
+    cluster.restartsController = restartsController;
+    for (let done = 0; done < count; done++) await cluster.reconcile();
+    const isIntact = cluster.findIntactClaimUid("shop-2") === old.claim;
+    expect(isIntact).toBe(count <= 2);
+    await cluster.returnNode(node);
+    await cluster.settle();
+    expect(getResult(cluster)).toBe(
+      isIntact
+        ? "Cancelled: shop-2 was not replaced, and keeps its volume. It is responding and reports no corruption."
+        : "Succeeded: Replaced shop-2 with a new member.",
+    );
+    expect(cluster.findVoterId("shop-2") === old.voter).toBe(isIntact);
+    expect(cluster.findIntactClaimUid("shop-2") === old.claim).toBe(isIntact);
+    expect(cluster.status.quorum).toEqual({ voters: 3, needed: 2, alive: 3 });
+    expect(cluster.operations).toHaveLength(1);
+  });
+});
+
+test.each([
+  ["stays lost", false],
+  ["returns", true],
+])("finishes after an exit between the deletions, if the node %s", async (_, returns) => {
+  const { cluster, node, old } = await requestReplacement();
+  await interruptAfterVolumeDeletion(cluster);
+  cluster.restartsController = true;
+  if (returns) await cluster.returnNode(node);
+  await cluster.reconcile();
+  expect(cluster.findVoterId("shop-2")).toBeUndefined();
+  await cluster.reconcile(40_000);
+  await cluster.settle();
+  expect(getResult(cluster)).toMatch(/^Succeeded/);
+  expect(cluster.findVoterId("shop-2")).not.toBe(old.voter);
+});
+
+test("keeps the pod, and so the data, if the quorum is lost between the deletions", async () => {
+  const { cluster, old } = await requestReplacement();
+  await interruptAfterVolumeDeletion(cluster);
+  await cluster.loseNodeOf("shop-1");
+  await cluster.wait(130_000);
+  expect(cluster.findPod("shop-2")?.metadata.uid).toBe(old.pod);
+  expect(getResult(cluster)).toMatch(/^Failed: The cluster has no primary/);
+});
+
+test.each<[string, (cluster: NodeLossSimulation) => unknown]>([
+  ["another node is lost", (cluster) => cluster.loseNodeOf("shop-1")],
+  ["the primary turns out to be corrupt", (cluster) => cluster.agents.overrideStatus("shop-0", CORRUPT)],
+  ["failover.auto is turned off", (cluster) => cluster.patchSpec({ failover: { auto: false } })],
+  ["failover.replaceAfter is removed", (cluster) => cluster.patchSpec({ failover: { replaceAfter: null } })],
+  [
+    "the operation is cancelled",
+    ({ server, operations }) => server.update(operations[0]!, { spec: { cancel: true } }),
+  ],
+])("keeps the volume and ends the operation if %s after the removal of the voter", async (_, interfere) => {
+  const { cluster, old } = await requestReplacement();
+  await cluster.reconcileUntil(() => cluster.findVoterId("shop-2") === undefined);
+  await interfere(cluster);
+  await cluster.wait(1_000);
+  await cluster.wait(120_000);
+  expect(getResult(cluster)).toMatch(/^Cancelled/);
+  expect(cluster.findIntactClaimUid("shop-2")).toBe(old.claim);
+});
+
+test("the label on a user's operation does not get a healthy member removed or deleted", async () => {
+  const cluster = await NodeLossSimulation.start(THREE);
+  const { version } = cluster.agents.state;
+  const labels = { [LABEL.cluster]: "shop", [LABEL.replaces]: "shop-2" };
+  cluster.server.store({
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLOperation",
+    metadata: { name: "labelled", namespace: "retail", labels },
+    spec: { cluster: "shop", type: "rebuild", rebuild: { instances: ["shop-2"] } },
+  });
+  await cluster.wait(1_000);
+  expect(getResult(cluster)).toMatch(/^Cancelled/);
+  expect(cluster.agents.state.version).toBe(version);
+});
+
+test("replaces a corrupt replica at once, after removing its vote", async () => {
+  const cluster = await NodeLossSimulation.start(THREE);
+  const claim = cluster.findIntactClaimUid("shop-2");
+  cluster.agents.overrideStatus("shop-2", CORRUPT);
+  await cluster.reconcileUntil(() => cluster.findVoterId("shop-2") === undefined);
+  expect(cluster.findIntactClaimUid("shop-2")).toBe(claim);
+  await cluster.settle();
+  expect(getResult(cluster)).toMatch(/^Succeeded/);
+  expect(cluster.listEvents("ReplacingMember")).toEqual([expect.stringContaining("its data is corrupt")]);
+});
+
+test("replaces a member whose Node was deleted, and whose pod Kubernetes has re-created", async () => {
+  const cluster = await NodeLossSimulation.start(THREE);
+  const node = await cluster.loseNodeOf("shop-2");
+  cluster.server.remove(cluster.server.find("Node", node)!);
+  await cluster.server.delete(toObjectRef(cluster.findPod("shop-2")!), undefined, { graceSeconds: 0 });
+  await cluster.wait(REPLACE_AFTER_MS / 2);
+  expect(cluster.findReplacement("shop-2")?.reason).toBe("Waiting");
+  await cluster.reconcile(REPLACE_AFTER_MS / 2);
+  await cluster.settle();
+  expect(cluster.listEvents("ReplacingMember")).toEqual([expect.stringContaining("its node was deleted")]);
+});
+
+test.each([
+  ["a witness", "shop-witness", { instances: 2, witness: {} }],
+  ["a read replica", "shop-reports-0", { instances: 1, readReplicas: [{ name: "reports" }] }],
+  [
+    "an instance with an extra volume",
+    "shop-2",
+    { storage: { extra: [{ name: "logs", size: "1Gi", mountPath: "/logs" }] } },
+  ],
+])("replaces %s", async (_, name, fields) => {
+  const { cluster, node } = await requestReplacement(buildReplacementSpec(fields), name);
+  await cluster.settle();
+  expect(getResult(cluster)).toMatch(/^Succeeded/);
+  expect(cluster.findPod(name)?.spec?.nodeName).not.toBe(node);
+});
