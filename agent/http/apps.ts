@@ -10,6 +10,7 @@ import { DRAIN_PATH, type DrainResponse } from "../../api/wire/drain";
 import type { PasswordsResponse } from "../../api/wire/passwords";
 import type { IntentResponse } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import { SESSIONS_PATH, type KillResponse, type SessionList } from "../../api/wire/sessions";
 import type { StatementExample, TopStatementsReport } from "../../api/wire/statements";
 import type { UpgradeCheckResponse } from "../../api/wire/upgradeCheck";
 import {
@@ -74,6 +75,8 @@ export interface AgentApi {
   statements(): Promise<TopStatementsReport | ErrorResponse>;
   /** Returns a sample statement for the digest, with its execution plan. */
   example(digest: string): Promise<StatementExample | ErrorResponse>;
+  listSessions(): Promise<SessionList | ErrorResponse>;
+  killSessions(body: unknown): Promise<KillResponse | ErrorResponse>;
   accounts(): AccountsReport;
   putAccounts(body: unknown): AccountsReport | AccountsRequestRejection;
   inspectAccounts(
@@ -172,6 +175,8 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
   });
   app.get(DRAIN_PATH, async (_request, response) => send(response, await api.countConnections()));
   app.post(DRAIN_PATH, async (_request, response) => send(response, await api.drainConnections()));
+  app.get(SESSIONS_PATH, async (_request, response) => send(response, await api.listSessions()));
+  app.post(SESSIONS_PATH, async (request, response) => send(response, await api.killSessions(request.body)));
   app.post("/v1/site", async (request, response) => send(response, await api.site(request.body)));
   app.post("/v1/skip", async (request, response) => send(response, await api.site(request.body, "skip")));
   app.post("/v1/recover", async (request, response) => send(response, await api.recover(request.body)));

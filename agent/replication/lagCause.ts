@@ -68,10 +68,15 @@ function describeLockWait({ name, type, id, user, since }: SqlRow): string {
   const what = { TABLE: `a lock on table ${String(name)}`, ROWS: `row locks in ${String(name)}` }[
     String(type)
   ];
+  const holder = describeLockHolder({ id, user, since });
+  return `is waiting for ${what ?? "a lock"} held by ${holder}; to unblock it, run CALL porpoise.kill_connection(${String(id)}) as root on that replica`;
+}
+
+/** `since` is the start of the holder's transaction, in Unix seconds. */
+export function describeLockHolder({ id, user, since }: SqlRow): string {
   const from =
     since === null || since === undefined ? "" : `, in a transaction since ${formatUtcTime(Number(since))}`;
-  const holder = `connection ${String(id)} (user ${String(user)}${from})`;
-  return `is waiting for ${what ?? "a lock"} held by ${holder}; to unblock it, run CALL porpoise.kill_connection(${String(id)}) as root on that replica`;
+  return `connection ${String(id)} (user ${String(user)}${from})`;
 }
 
 const formatUtcTime = (seconds: number): string =>

@@ -19,6 +19,7 @@ import { recoverCommand } from "./commands/recover";
 import { reportCommand } from "./commands/report";
 import { restartCommand } from "./commands/restart";
 import { restoreCommand } from "./commands/restore";
+import { killCommand, sessionsCommand } from "./commands/sessions";
 import { skipTransactionCommand } from "./commands/skipTransaction";
 import { sqlCommand } from "./commands/sql";
 import { startClusterCommand } from "./commands/start";
@@ -37,6 +38,7 @@ const INSPECTION_COMMANDS: readonly CliCommand[] = [
   statusCommand,
   sqlCommand,
   topCommand,
+  sessionsCommand,
   logsCommand,
   transactionsCommand,
   reportCommand,
@@ -63,6 +65,7 @@ const MANAGEMENT_COMMANDS: readonly CliCommand[] = [
     skipTransactionCommand,
     linkCommand,
     cancelCommand,
+    killCommand,
   ],
   ...[backupCommand, restoreCommand, usersCommand, toolboxCommand],
 ];

@@ -43,6 +43,12 @@ export interface TopQueriesResponse extends TopStatementsReport {
   readonly nowMs: number;
 }
 
+/** The primary's sessions, as `kubectl porpoise sessions` prints them. */
+export interface SessionsResponse {
+  readonly instance: string | undefined;
+  readonly lines: readonly string[];
+}
+
 /** The response to any failed request. `refused` is the error message. */
 export interface ConsoleErrorResponse {
   readonly refused: string;

@@ -64,5 +64,23 @@ export function usePolling<T>(path: string, intervalMs: number): PollResult<T> {
   return result.path === path ? result : {};
 }
 
+/** Calls an API path whenever `load` is called. */
+export function useLoadOnRequest<T>(
+  path: string,
+): PollResult<T> & { readonly isLoading: boolean; readonly load: () => void } {
+  const [result, setResult] = useState<PollResult<T>>({});
+  const [isLoading, setLoading] = useState(false);
+  const load = (): void => {
+    setLoading(true);
+    void callConsoleApi<T>(path)
+      .then(
+        (data) => setResult({ data }),
+        (error: unknown) => setResult(({ data }) => ({ data, error: error as ConsoleRequestError })),
+      )
+      .finally(() => setLoading(false));
+  };
+  return { ...result, isLoading, load };
+}
+
 export const buildQueryString = (parameters: Readonly<Record<string, string>>): string =>
   new URLSearchParams(parameters).toString();

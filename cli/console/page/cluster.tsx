@@ -22,6 +22,7 @@ import {
 import { RecoveryWindowPicker } from "./recoveryWindow";
 import { buildClusterPageLink, type ConsoleRoute } from "./routes";
 import { buildQueryString, usePolling } from "./client";
+import { SessionsSection } from "./sessions";
 import { TopQueriesSection } from "./topQueries";
 import { ClusterTimeline } from "./timeline";
 
@@ -101,6 +102,7 @@ function ClusterSections({
       <PageSection title="Live metrics">
         <LiveMetricCharts looks={looks} />
       </PageSection>
+      <SessionsSection cluster={cluster} />
       <TopQueriesSection cluster={cluster} />
       <PageSection title="Recovery window" aside={formatArchiveLag(facts)}>
         <RecoveryWindowPicker facts={facts} />

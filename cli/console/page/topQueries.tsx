@@ -2,30 +2,17 @@
  * Shows the most expensive queries. They load only on request, because each load runs a process in the pod.
  */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { formatQueryTime, formatStatisticsPeriod, formatInteger } from "../../plugin/top/statistics";
 import type { TopQueriesResponse } from "../model/wire";
 import { PageSection, ErrorBanner } from "./components";
-import { callConsoleApi, buildQueryString, type ConsoleRequestError } from "./client";
+import { buildQueryString, useLoadOnRequest } from "./client";
 
 export function TopQueriesSection({ cluster }: { readonly cluster: MySQLCluster }): JSX.Element {
   const { namespace = "", name } = cluster.metadata;
-  const [data, setData] = useState<TopQueriesResponse>();
-  const [error, setError] = useState<ConsoleRequestError>();
-  const [isLoading, setLoading] = useState(false);
-  const load = async (): Promise<void> => {
-    setLoading(true);
-    try {
-      setData(
-        await callConsoleApi<TopQueriesResponse>(`statements?${buildQueryString({ namespace, name })}`),
-      );
-      setError(undefined);
-    } catch (error) {
-      setError(error as ConsoleRequestError);
-    }
-    setLoading(false);
-  };
+  const { data, error, isLoading, load } = useLoadOnRequest<TopQueriesResponse>(
+    `statements?${buildQueryString({ namespace, name })}`,
+  );
   return (
     <PageSection
       title="Most expensive queries"
@@ -34,7 +21,7 @@ export function TopQueriesSection({ cluster }: { readonly cluster: MySQLCluster 
       <ErrorBanner error={error} />
       {data && <QueryList data={data} />}
       <p>
-        <button type="button" disabled={isLoading} onClick={() => void load()}>
+        <button type="button" disabled={isLoading} onClick={load}>
           {isLoading ? "Loading…" : data ? "Refresh" : "Load queries"}
         </button>
       </p>

@@ -4,6 +4,7 @@ import {
   handleClusterDetails,
   handleLiveMetrics,
   handleClusterList,
+  handleSessions,
   handleTopQueries,
   type ConsoleDependencies,
 } from "./readHandlers";
@@ -30,6 +31,7 @@ function createRouter(dependencies: ConsoleDependencies): ConsoleApiRouter {
     if (path === "api/cluster") return handleClusterDetails(dependencies, query);
     if (path === "api/live") return handleLiveMetrics(dependencies, query);
     if (path === "api/statements") return handleTopQueries(dependencies, query);
+    if (path === "api/sessions") return handleSessions(dependencies, query);
     if (path === "api/act") return handleActionProgress(dependencies, query);
     if (body === undefined) return undefined;
     if (path === "api/try") return handleActionDryRun(dependencies, body);

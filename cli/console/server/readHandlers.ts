@@ -1,14 +1,17 @@
 /** Handlers for the console's read-only API requests. */
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
+import type { SessionList } from "../../../api/wire/sessions";
 import type { TopStatementsReport } from "../../../api/wire/statements";
 import { isForbiddenError } from "../../../lib/kube/errors";
 import { CLI_EXIT_CODES, CliError } from "../../plugin/framework/errors";
 import type { KubeconfigConnection } from "../../plugin/framework/command";
+import { formatSessionList } from "../../plugin/sessions/table";
 import { fetchRelatedResources, type ResourceListResult } from "../../plugin/status/clusterResources";
 import { sortQueriesByCost } from "../../plugin/top/statistics";
 import type {
   ClusterDetailsResponse,
+  SessionsResponse,
   TopQueriesResponse,
   LiveClusterMetrics,
   ClusterListResponse,
@@ -32,6 +35,8 @@ export interface ConsoleDependencies {
    * @throws CliError
    */
   fetchStatements(cluster: MySQLCluster): Promise<TopStatementsReport>;
+  /** Lists the sessions on a cluster's primary. @throws CliError */
+  fetchSessions(cluster: MySQLCluster): Promise<SessionList>;
 }
 
 export async function handleClusterList({
@@ -84,6 +89,17 @@ export async function handleTopQueries(
     ...statistics,
     nowMs: dependencies.nowMs(),
     statements: sortQueriesByCost(statistics.statements, "time").slice(0, MAX_TOP_QUERIES),
+  };
+}
+
+export async function handleSessions(
+  dependencies: ConsoleDependencies,
+  query: URLSearchParams,
+): Promise<SessionsResponse> {
+  const cluster = await getRequestedCluster(dependencies, query);
+  return {
+    instance: cluster.status?.primary,
+    lines: formatSessionList(await dependencies.fetchSessions(cluster)),
   };
 }
 

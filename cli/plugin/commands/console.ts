@@ -3,7 +3,7 @@ import { AdmissionWarningCollector } from "../../console/server/warnings";
 import { createUsageError } from "../framework/errors";
 import type { FlagDefinitions } from "../framework/flags";
 import { defineCommand, type CliHost } from "../framework/command";
-import { selectSqlSessionTarget } from "../sql/session";
+import { fetchSessions, selectMember } from "../sessions/agent";
 import { fetchQueryStatistics } from "../top/fetchStatistics";
 
 const FLAGS = {
@@ -40,15 +40,8 @@ ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpoise console --no-open --port=809
       warnings,
       only: common.namespace,
       nowMs: () => world.nowMs(),
-      fetchStatements(cluster: MySQLCluster) {
-        const { instance } = selectSqlSessionTarget(cluster, {
-          account: "app",
-          replica: false,
-          instance: undefined,
-        });
-        const { name, namespace = connection.namespace } = cluster.metadata;
-        return fetchQueryStatistics(call, { cluster: name, namespace, instance });
-      },
+      fetchStatements: (cluster: MySQLCluster) => fetchQueryStatistics(call, selectMember(cluster)),
+      fetchSessions: (cluster: MySQLCluster) => fetchSessions(call, selectMember(cluster)),
     };
     const server = await startConsole(dependencies, { port });
     const [name] = call.words;

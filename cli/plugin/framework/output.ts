@@ -57,6 +57,17 @@ export function formatTextTable(rows: readonly (readonly string[])[], indent = "
   return rows.map((row) => `${indent}${row.map(padded).join("   ")}`.trimEnd());
 }
 
+/** @param columns the terminal's width. If undefined, the line is not truncated. */
+export const truncateLine = (line: string, columns: number | undefined): string =>
+  columns !== undefined && line.length > columns ? `${line.slice(0, columns - 1)}…` : line;
+
+/** JSON.stringify leaves DEL and the C1 control characters unescaped. */
+const formatJson = (data: object, indent?: number): string =>
+  JSON.stringify(data, undefined, indent).replace(
+    /[\u007f-\u009f]/g,
+    (character) => `\\u00${character.charCodeAt(0).toString(16)}`,
+  );
+
 /** Shown for missing values, such as those that an older controller does not report. */
 export const UNKNOWN_PLACEHOLDER = "unknown";
 
@@ -73,7 +84,7 @@ export class CommandOutput {
   show(data: object, page: () => readonly string[]): void {
     switch (this.format) {
       case "json":
-        return this.out.write(`${JSON.stringify(wrapInList(data), undefined, 2)}\n`);
+        return this.out.write(`${formatJson(wrapInList(data), 2)}\n`);
       case "yaml":
         return this.out.write(formatYamlDocuments(data));
       case "name":
@@ -85,7 +96,7 @@ export class CommandOutput {
 
   /** Prints one item of a stream. JSON output has one object per line. */
   stream(data: object, line: string): void {
-    if (this.format === "json") return this.out.write(`${JSON.stringify(data)}\n`);
+    if (this.format === "json") return this.out.write(`${formatJson(data)}\n`);
     if (this.format === "yaml") return this.out.write(`---\n${formatYamlDocuments(data)}`);
     this.printLines([line]);
   }

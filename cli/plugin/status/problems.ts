@@ -49,6 +49,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Stopped: "set spec.stopped to false to start the cluster",
   Broken: FIX_REPORTED,
   Diverged: "review the errant transactions (docs/recover.md)",
+  BlockedBySession: "end the blocking transaction in its application, or run the command in the message",
   Rejected: "correct the rejected setting",
   Expiring: CHECK_RENEWAL,
   Expired: CHECK_RENEWAL,

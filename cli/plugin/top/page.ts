@@ -1,6 +1,6 @@
 /** Formats the output of `top`. */
 import type { StatementCost, StatementExample } from "../../../api/wire/statements";
-import { sanitiseForTerminal, formatTextTable, type TextColouriser } from "../framework/output";
+import { sanitiseForTerminal, formatTextTable, truncateLine, type TextColouriser } from "../framework/output";
 import { formatQueryTime, formatInteger } from "./statistics";
 
 /** Long enough to identify a query with --digest. */
@@ -29,9 +29,7 @@ export function formatQueryTable({ statements, seconds, columns, paint }: QueryT
     sanitiseForTerminal(one.text.replace(/\s+/g, " ")),
   ]);
   const [head = "", ...lines] = formatTextTable([HEAD, ...rows]);
-  const cut = (line: string): string =>
-    columns !== undefined && line.length > columns ? `${line.slice(0, columns - 1)}…` : line;
-  return [paint("dim", head), ...lines.map(cut)];
+  return [paint("dim", head), ...lines.map((line) => truncateLine(line, columns))];
 }
 
 export function formatQueryDetails(

@@ -1,0 +1,24 @@
+/** Shows the primary's sessions. They load only on request, because each load runs a process in the pod. */
+import type { JSX } from "preact";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import type { SessionsResponse } from "../model/wire";
+import { buildQueryString, useLoadOnRequest } from "./client";
+import { ErrorBanner, PageSection } from "./components";
+
+export function SessionsSection({ cluster }: { readonly cluster: MySQLCluster }): JSX.Element {
+  const { namespace = "", name } = cluster.metadata;
+  const { data, error, isLoading, load } = useLoadOnRequest<SessionsResponse>(
+    `sessions?${buildQueryString({ namespace, name })}`,
+  );
+  return (
+    <PageSection title="Sessions" aside={data && `on ${data.instance}`}>
+      <ErrorBanner error={error} />
+      {data && <pre tabIndex={0}>{data.lines.join("\n")}</pre>}
+      <p>
+        <button type="button" disabled={isLoading} onClick={load}>
+          {isLoading ? "Loading…" : data ? "Refresh sessions" : "Load sessions"}
+        </button>
+      </p>
+    </PageSection>
+  );
+}
