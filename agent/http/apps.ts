@@ -20,6 +20,7 @@ import {
   type PublishEndpointsRequest,
 } from "../../api/wire/publish";
 import { parseWireMessage } from "../../api/wire/schema";
+import { DISK_TEST_PATH } from "../../api/wire/diskProbe";
 import type { AgentUpdateResponse } from "../../api/wire/agentUpdate";
 import { ROUTE_PATH, type AgentRoute } from "../../api/wire/route";
 import type { SwitchoverResponse } from "../../api/wire/transfer";
@@ -67,6 +68,8 @@ export interface AgentApi {
   recover(body: unknown): Promise<QuorumRecoveryPlan | QuorumRecoveryResult | QuorumRecoveryRejection>;
   restore(body: unknown): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection>;
   verify(body: unknown): DataVerificationReport | VerificationRejection;
+  /** Starts a write test of the data volume, and returns at once. */
+  testDisk(): void;
   checksum(body: unknown): Promise<ChecksumResponse | VerificationRejection>;
   renew(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
   /** Lists the features in use here that the given MySQL series has removed. */
@@ -181,6 +184,10 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
   app.post("/v1/skip", async (request, response) => send(response, await api.site(request.body, "skip")));
   app.post("/v1/recover", async (request, response) => send(response, await api.recover(request.body)));
   app.post("/v1/verify", (request, response) => send(response, api.verify(request.body)));
+  app.post(DISK_TEST_PATH, (_request, response) => {
+    api.testDisk();
+    response.status(204).end();
+  });
   app.post("/v1/checksum", async (request, response) => {
     send(response, await api.checksum(request.body));
   });

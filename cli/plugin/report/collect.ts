@@ -46,7 +46,7 @@ const CLUSTER_KINDS: readonly Pick<KubeListQuery, "apiVersion" | "kind" | "metad
   // The report lists the Secrets without their contents.
   { apiVersion: "v1", kind: "Secret", metadataOnly: true },
   ...["Pod", "PersistentVolumeClaim", "Service", "ConfigMap"].map((kind) => ({ apiVersion: "v1", kind })),
-  ...["StatefulSet", "Deployment"].map((kind) => ({ apiVersion: "apps/v1", kind })),
+  ...["StatefulSet", "Deployment", "DaemonSet"].map((kind) => ({ apiVersion: "apps/v1", kind })),
   { apiVersion: "batch/v1", kind: "Job" },
   { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" },
   { apiVersion: "policy/v1", kind: "PodDisruptionBudget" },

@@ -41,6 +41,7 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   members: true,
   rollout: true,
   pending: true,
+  replacements: true, // Shown as pending changes.
   endpoints: true,
   secrets: true,
   access: true,
@@ -125,8 +126,11 @@ function formatPhase({ metadata, status, spec }: MySQLCluster, paint: TextColour
 const formatMysqlVersion = ({ version, image }: MySQLClusterStatus): string | undefined =>
   version === undefined ? image : `${version}${image === undefined ? "" : ` (${image})`}`;
 
-const buildProxyRow = ({ proxy }: MySQLClusterStatus): readonly Row[] =>
-  proxy === undefined ? [] : [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} ready`]];
+function buildProxyRow({ proxy }: MySQLClusterStatus): readonly Row[] {
+  if (proxy === undefined) return [];
+  const routing = proxy.routing === undefined ? "" : `, routing ${proxy.routing}`;
+  return [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} ready${routing}`]];
+}
 
 function buildBinlogServiceRow({ binlogService }: MySQLClusterStatus): readonly Row[] {
   if (binlogService === undefined) return [];

@@ -13,11 +13,14 @@ const NO_ACTION = "none, this resolves automatically";
 const FIX_REPORTED = "fix the problem described in the message";
 const CHECK_RENEWAL = "check that the controller is running and can renew the certificate";
 
+/** PrimaryReachable is Unknown with these reasons, which is normal behind a NetworkPolicy. */
+const UNPROBED_REASONS = ["NeverReached", "ProbeDisabled"] as const;
+
 /** Ready is excluded because it repeats the reasons of the other conditions. */
 type ClusterConditions = Exclude<(typeof CONDITIONS_BY_KIND)["MySQLCluster"][number], "Ready">;
 type ClusterReason = Exclude<
   (typeof CONDITION_REASONS)[ClusterConditions][number],
-  (typeof RESERVED_CONDITION_REASONS)[number]
+  (typeof RESERVED_CONDITION_REASONS)[number] | (typeof UNPROBED_REASONS)[number]
 >;
 
 /** docs/troubleshooting.md describes each reason in more detail. */
@@ -30,6 +33,8 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Growing: NO_ACTION,
   Lagging: "wait for the replica to catch up, or fix the cause in the message",
   NotPublished: NO_ACTION,
+  ServiceUnreachable:
+    "check the network to the primary Service; switch over if only the primary's node is affected",
   RestartPending: "none, unless spec.update.strategy is onDelete; in that case, delete the pods",
   WindowPending: "none, the change is applied in the next maintenance window",
   NoPrimary:
@@ -55,7 +60,10 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Expired: CHECK_RENEWAL,
   Filling: "free up space or expand the volumes",
   Full: "free up space or expand the volumes",
+  SlowDisk: "follow the instructions in the message (docs/failover.md)",
+  WriteProbeFailed: FIX_REPORTED,
   Deleted: "follow the instructions in the message",
+  Corrupt: "follow the instructions in the message (docs/storage.md)",
   GrowFailed: FIX_REPORTED,
   NoStore: "add a backup store to spec.backup.stores",
   ArchiveGap: "take a new backup",
@@ -119,7 +127,7 @@ export function listClusterProblems({
 }: MySQLCluster): ClusterProblem[] {
   // Many conditions of a stopped cluster are Unknown, which is expected and not a problem.
   const candidates = conditions.filter(
-    (one) => !isUnknownConditionType(one) && one.reason !== HEALTHY_REASON,
+    (one) => !isUnknownConditionType(one) && ![HEALTHY_REASON, ...UNPROBED_REASONS].includes(one.reason),
   );
   const bad = candidates.filter((one) => isConditionAbnormal({ ...one, type: one.type as ConditionType }));
   // Ready repeats the reason and message of the first unhealthy condition.
