@@ -1,37 +1,18 @@
 /** The primary's node is lost while clients without timeouts write through per-node proxies. */
 import { expect } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
-import { CONTROLLER_PODS } from "../../../api/kinds/names";
-import { EXPORTER_COMPONENT } from "../../../capabilities/monitoring/deployment";
 import { SANDBOX_NODES } from "../../../sandbox/config";
 import { disconnectNode, reconnectNode } from "../../../sandbox/faults";
 import { kubectl } from "../../../sandbox/kube";
-import { switchPrimaryTo } from "../../e2e/members";
-import { readCluster, readInstancePods } from "../../kit/cluster/read";
+import { readCluster } from "../../kit/cluster/read";
 import { loadHaproxyImage } from "../../kit/proxy/image";
 import type { DrillContext } from "../context";
 import { DefaultClient, installPyMysql } from "../defaultClients";
 import type { Drill } from "../drill";
-
-const NODE_NAMES = "jsonpath={.items[*].spec.nodeName}";
+import { placePrimary } from "../members";
 
 /** Set by the first stage. The drill runs alone. */
 let scene: { readonly primary: string; readonly node: string; readonly clients: readonly DefaultClient[] };
-
-/** Moves the primary to a node without the controller and the exporter, which have to report the incident. */
-async function placePrimary(drill: DrillContext): Promise<{ primary: string; node: string }> {
-  const { namespace, app } = CONTROLLER_PODS;
-  const spared = [
-    await kubectl(["-n", namespace, "get", "pods", "-l", `app=${app}`, "-o", NODE_NAMES]),
-    await drill.kubectl("get", "pods", "-l", `${LABEL.component}=${EXPORTER_COMPONENT}`, "-o", NODE_NAMES),
-  ].flatMap((names) => names.trim().split(" "));
-  const pods = await readInstancePods(drill.cluster);
-  const { instance, node } = pods.find((pod) => !spared.includes(pod.node ?? "")) ?? {};
-  if (instance === undefined || node === undefined) throw new Error(`every member runs on ${spared.join()}`);
-  await switchPrimaryTo(drill.cluster, instance);
-  await drill.waitUntilHealthy();
-  return { primary: instance, node };
-}
 
 /** Waits until the status and the proxies' objects are as expected. */
 function waitForProxies(drill: DrillContext, expected: string): Promise<void> {
