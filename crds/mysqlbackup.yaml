@@ -27,43 +27,14 @@ spec:
       additionalPrinterColumns:
         - { name: Cluster, type: string, jsonPath: .spec.cluster, description: "Cluster to back up" }
         - { name: Method, type: string, jsonPath: .spec.method, description: "Backup method", priority: 1 }
-        - {
-            name: Progress,
-            type: string,
-            jsonPath: .status.progress.percent,
-            description: "Progress of the current step",
-          }
+        - { name: Progress, type: string, jsonPath: .status.progress.percent, description: "Progress of the current step" }
         - { name: Size, type: string, jsonPath: .status.size, description: Size in the store }
         - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
-        - {
-            name: Expires,
-            type: string,
-            jsonPath: .spec.expires,
-            priority: 1,
-            description: "Retention period after completion",
-          }
-        - {
-            name: Location,
-            type: string,
-            jsonPath: .status.location,
-            priority: 1,
-            description: "Location of the backup data",
-          }
-        - {
-            name: Type,
-            type: string,
-            jsonPath: .status.type,
-            priority: 1,
-            description: "Whether a physical backup is full or differential",
-          }
-        - {
-            name: Base,
-            type: string,
-            jsonPath: .status.base.name,
-            priority: 1,
-            description: "Full backup that a differential backup depends on",
-          }
+        - { name: Expires, type: string, jsonPath: .spec.expires, priority: 1, description: "Retention period after completion" }
+        - { name: Location, type: string, jsonPath: .status.location, priority: 1, description: "Location of the backup data" }
+        - { name: Type, type: string, jsonPath: .status.type, priority: 1, description: "Whether a physical backup is full or differential" }
+        - { name: Base, type: string, jsonPath: .status.base.name, priority: 1, description: "Full backup that a differential backup depends on" }
       schema:
         openAPIV3Schema:
           type: object
@@ -234,18 +205,8 @@ spec:
               type: object
               description: Observed state of the backup. Read-only.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Pending, Running, Verifying, Succeeded, Failed],
-                    description: "Current phase. The conditions give details.",
-                  }
-                observedGeneration:
-                  {
-                    type: integer,
-                    format: int64,
-                    description: "The metadata.generation that this status describes.",
-                  }
+                phase: { type: string, enum: [Pending, Running, Verifying, Succeeded, Failed], description: "Current phase. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
@@ -256,50 +217,14 @@ spec:
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
-                      type:
-                        { type: string, maxLength: 64, description: "Condition type: Complete or Failed." }
-                      status:
-                        {
-                          type: string,
-                          enum: ["True", "False", Unknown],
-                          description: "Status of the condition: True, False or Unknown.",
-                        }
-                      reason:
-                        {
-                          type: string,
-                          maxLength: 64,
-                          description: "Machine-readable reason for the condition's status.",
-                        }
-                      message:
-                        {
-                          type: string,
-                          maxLength: 4096,
-                          description: "Human-readable explanation of the condition's status.",
-                        }
-                      lastTransitionTime:
-                        {
-                          type: string,
-                          format: date-time,
-                          description: "Time at which the condition's status last changed.",
-                        }
-                      observedGeneration:
-                        {
-                          type: integer,
-                          format: int64,
-                          description: "The metadata.generation that this condition describes.",
-                        }
-                location:
-                  {
-                    type: string,
-                    maxLength: 2048,
-                    description: "Location of the backup data, such as s3://shop-mysql/5e0c…/base/20261121T023000Z-4b0c1a5e.",
-                  }
-                path:
-                  {
-                    type: string,
-                    maxLength: 1024,
-                    description: "Path of the backup relative to the store's prefix. Use it as bootstrap.restore.path.",
-                  }
+                      type: { type: string, maxLength: 64, description: "Condition type: Complete or Failed." }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
+                location: { type: string, maxLength: 2048, description: "Location of the backup data, such as s3://shop-mysql/5e0c…/base/20261121T023000Z-4b0c1a5e." }
+                path: { type: string, maxLength: 1024, description: "Path of the backup relative to the store's prefix. Use it as bootstrap.restore.path." }
                 store:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
@@ -310,111 +235,34 @@ spec:
                   type: object
                   description: Progress of a running backup.
                   properties:
-                    step:
-                      {
-                        type: string,
-                        maxLength: 32,
-                        description: "Current step: starting, copying, checking or storing.",
-                      }
-                    percent:
-                      {
-                        type: string,
-                        maxLength: 8,
-                        description: "Completed percentage of the current step, such as 42%.",
-                      }
-                    done:
-                      {
-                        type: string,
-                        maxLength: 20,
-                        description: "Bytes processed in the current step, such as 8.2Gi.",
-                      }
-                    total:
-                      {
-                        type: string,
-                        maxLength: 20,
-                        description: "Total bytes to process in the current step, such as 19.5Gi.",
-                      }
-                    rate:
-                      {
-                        type: string,
-                        maxLength: 24,
-                        description: "Throughput in bytes per second, such as 80Mi/s.",
-                      }
-                    left:
-                      {
-                        type: string,
-                        maxLength: 16,
-                        description: "Estimated time remaining for the current step, such as 3m.",
-                      }
-                type:
-                  {
-                    type: string,
-                    enum: [full, differential],
-                    description: "Type of a physical backup. Absent for dumps, snapshots and backups taken before release 0.4.0.",
-                  }
+                    step: { type: string, maxLength: 32, description: "Current step: starting, copying, checking or storing." }
+                    percent: { type: string, maxLength: 8, description: "Completed percentage of the current step, such as 42%." }
+                    done: { type: string, maxLength: 20, description: "Bytes processed in the current step, such as 8.2Gi." }
+                    total: { type: string, maxLength: 20, description: "Total bytes to process in the current step, such as 19.5Gi." }
+                    rate: { type: string, maxLength: 24, description: "Throughput in bytes per second, such as 80Mi/s." }
+                    left: { type: string, maxLength: 16, description: "Estimated time remaining for the current step, such as 3m." }
+                type: { type: string, enum: [full, differential], description: "Type of a physical backup. Absent for dumps, snapshots and backups taken before release 0.4.0." }
                 base:
                   type: object
                   required: [name, path]
                   description: The full backup that this differential backup needs in order to be restored.
                   properties:
-                    name:
-                      {
-                        type: string,
-                        maxLength: 63,
-                        description: "Name of the base's MySQLBackup, in the same namespace.",
-                      }
-                    path:
-                      { type: string, maxLength: 1024, description: "Path of the base in the same store." }
-                noDifferential:
-                  {
-                    type: string,
-                    maxLength: 1024,
-                    description: "Reason why a backup with type differential or auto is a full backup.",
-                  }
+                    name: { type: string, maxLength: 63, description: "Name of the base's MySQLBackup, in the same namespace." }
+                    path: { type: string, maxLength: 1024, description: "Path of the base in the same store." }
+                noDifferential: { type: string, maxLength: 1024, description: "Reason why a backup with type differential or auto is a full backup." }
                 gtid: { type: string, maxLength: 65536, description: "GTID set that the backup contains." }
                 version: { type: string, maxLength: 64, description: "MySQL version that wrote the data." }
                 size: { type: string, maxLength: 20, description: "Size in the store, such as 8.2Gi." }
                 dataSize: { type: string, maxLength: 20, description: "Uncompressed size of the data." }
-                snapshot:
-                  {
-                    type: string,
-                    maxLength: 253,
-                    description: "Name of the VolumeSnapshot that holds the data, in the cluster's namespace.",
-                  }
-                sourceVolumeDeleted:
-                  {
-                    type: boolean,
-                    description: "True if the volume that the snapshot was taken from has been deleted. Some storage drivers cannot restore such a snapshot.",
-                  }
-                noSnapshot:
-                  {
-                    type: string,
-                    maxLength: 1024,
-                    description: "Reason why a backup with method snapshot fell back to clone.",
-                  }
-                source:
-                  { type: string, maxLength: 64, description: "Instance that was backed up, such as shop-2." }
+                snapshot: { type: string, maxLength: 253, description: "Name of the VolumeSnapshot that holds the data, in the cluster's namespace." }
+                sourceVolumeDeleted: { type: boolean, description: "True if the volume that the snapshot was taken from has been deleted. Some storage drivers cannot restore such a snapshot." }
+                noSnapshot: { type: string, maxLength: 1024, description: "Reason why a backup with method snapshot fell back to clone." }
+                source: { type: string, maxLength: 64, description: "Instance that was backed up, such as shop-2." }
                 failures: { type: integer, format: int32, description: "Number of failed attempts." }
                 retryAt: { type: string, format: date-time, description: "Time of the next attempt." }
                 startTime: { type: string, format: date-time, description: "Start time." }
-                dataTime:
-                  {
-                    type: string,
-                    format: date-time,
-                    description: "Approximate time of the data: when the copy of the instance was complete, or when the snapshot was requested. Verification and upload follow.",
-                  }
-                timelineStart:
-                  {
-                    type: string,
-                    format: date-time,
-                    description: "Start of the archive's timeline that the backup belongs to. Absent for the first timeline.",
-                  }
-                keptBecause:
-                  {
-                    type: string,
-                    maxLength: 1024,
-                    description: "Reason why the backup is kept although expires or its schedule's keep would delete it.",
-                  }
+                dataTime: { type: string, format: date-time, description: "Approximate time of the data: when the copy of the instance was complete, or when the snapshot was requested. Verification and upload follow." }
+                timelineStart: { type: string, format: date-time, description: "Start of the archive's timeline that the backup belongs to. Absent for the first timeline." }
+                keptBecause: { type: string, maxLength: 1024, description: "Reason why the backup is kept although expires or its schedule's keep would delete it." }
                 endTime: { type: string, format: date-time, description: "Completion time." }
-                verified:
-                  { type: boolean, description: "Whether the backup was verified by starting mysqld on it." }
+                verified: { type: boolean, description: "Whether the backup was verified by starting mysqld on it." }

@@ -134,14 +134,7 @@ spec:
                       message: >-
                         spec.keep: requires last, for, daily, weekly or monthly; got none. Set one, or remove keep.
                   properties:
-                    last:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 1,
-                        maximum: 10000,
-                        description: "Number of most recent successful backups to keep, regardless of age.",
-                      }
+                    last: { type: integer, format: int32, minimum: 1, maximum: 10000, description: "Number of most recent successful backups to keep, regardless of age." }
                     for:
                       type: string
                       maxLength: 20
@@ -150,30 +143,9 @@ spec:
                         - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                           messageExpression: >-
                             'spec.keep.for: must be a whole number of s, m, h or d; got ' + self + '. Use a value such as 30d.'
-                    daily:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 1,
-                        maximum: 10000,
-                        description: "Number of days (UTC) for which the last backup of the day is kept. Days without a backup do not count.",
-                      }
-                    weekly:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 1,
-                        maximum: 1000,
-                        description: "Number of weeks for which the last backup of the week is kept. Weeks start on Monday.",
-                      }
-                    monthly:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 1,
-                        maximum: 1000,
-                        description: "Number of months for which the last backup of the month is kept.",
-                      }
+                    daily: { type: integer, format: int32, minimum: 1, maximum: 10000, description: "Number of days (UTC) for which the last backup of the day is kept. Days without a backup do not count." }
+                    weekly: { type: integer, format: int32, minimum: 1, maximum: 1000, description: "Number of weeks for which the last backup of the week is kept. Weeks start on Monday." }
+                    monthly: { type: integer, format: int32, minimum: 1, maximum: 1000, description: "Number of months for which the last backup of the month is kept." }
                 template:
                   type: object
                   default: {}
@@ -268,12 +240,7 @@ spec:
                     Regularly restores the latest backup and the archived binary logs onto a temporary volume, checks
                     the data and deletes the volume. The cluster is not affected.
                   properties:
-                    enabled:
-                      {
-                        type: boolean,
-                        default: true,
-                        description: "If false, no restore tests run, and a running one is cancelled.",
-                      }
+                    enabled: { type: boolean, default: true, description: "If false, no restore tests run, and a running one is cancelled." }
                     schedule:
                       type: string
                       minLength: 1
@@ -293,13 +260,7 @@ spec:
                           minLength: 1
                           maxLength: 8192
                           description: One query that returns one row with one column. The test passes if the value is 1 (TRUE).
-                        database:
-                          {
-                            type: string,
-                            minLength: 1,
-                            maxLength: 64,
-                            description: "Default database of the query. If unset, table names must include their database.",
-                          }
+                        database: { type: string, minLength: 1, maxLength: 64, description: "Default database of the query. If unset, table names must include their database." }
                         timeout:
                           type: string
                           maxLength: 20
@@ -313,18 +274,8 @@ spec:
               type: object
               description: Observed state of the schedule. Read-only.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Pending, Active, Suspended, Failed],
-                    description: "Current phase. The conditions give details.",
-                  }
-                observedGeneration:
-                  {
-                    type: integer,
-                    format: int64,
-                    description: "The metadata.generation that this status describes.",
-                  }
+                phase: { type: string, enum: [Pending, Active, Suspended, Failed], description: "Current phase. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
@@ -336,135 +287,44 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Condition type: Ready or Stalled." }
-                      status:
-                        {
-                          type: string,
-                          enum: ["True", "False", Unknown],
-                          description: "Status of the condition: True, False or Unknown.",
-                        }
-                      reason:
-                        {
-                          type: string,
-                          maxLength: 64,
-                          description: "Machine-readable reason for the condition's status.",
-                        }
-                      message:
-                        {
-                          type: string,
-                          maxLength: 4096,
-                          description: "Human-readable explanation of the condition's status.",
-                        }
-                      lastTransitionTime:
-                        {
-                          type: string,
-                          format: date-time,
-                          description: "Time at which the condition's status last changed.",
-                        }
-                      observedGeneration:
-                        {
-                          type: integer,
-                          format: int64,
-                          description: "The metadata.generation that this condition describes.",
-                        }
-                lastRun:
-                  { type: string, format: date-time, description: "Time at which the last backup started." }
-                nextRun:
-                  {
-                    type: string,
-                    format: date-time,
-                    description: "Time at which the next backup will start.",
-                  }
-                lastSuccess:
-                  { type: string, format: date-time, description: "Time of the last successful backup." }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
+                lastRun: { type: string, format: date-time, description: "Time at which the last backup started." }
+                nextRun: { type: string, format: date-time, description: "Time at which the next backup will start." }
+                lastSuccess: { type: string, format: date-time, description: "Time of the last successful backup." }
                 newHistory:
                   type: object
                   required: [history, backupTime]
                   description: The latest backup that was created ahead of the schedule because the cluster started a new history.
                   properties:
-                    history:
-                      {
-                        type: string,
-                        maxLength: 256,
-                        description: "Folder of the history in the store, followed by the start of its timeline unless that is the first.",
-                      }
-                    backupTime:
-                      {
-                        type: string,
-                        format: date-time,
-                        description: "Time at which the backup was created.",
-                      }
+                    history: { type: string, maxLength: 256, description: "Folder of the history in the store, followed by the start of its timeline unless that is the first." }
+                    backupTime: { type: string, format: date-time, description: "Time at which the backup was created." }
                 restoreTest:
                   type: object
                   description: State and results of the restore tests. Absent unless spec.restoreTest is enabled.
                   properties:
-                    phase:
-                      {
-                        type: string,
-                        enum: [Scheduled, Pending, Running, CleaningUp, Suspended, Invalid],
-                        description: "Current phase. The message gives details.",
-                      }
-                    message:
-                      {
-                        type: string,
-                        maxLength: 4096,
-                        description: "Progress of the current test, or the reason why it cannot start.",
-                      }
-                    observedGeneration:
-                      {
-                        type: integer,
-                        format: int64,
-                        description: "The metadata.generation that this status describes.",
-                      }
-                    observedRequest:
-                      {
-                        type: string,
-                        maxLength: 256,
-                        description: "Value of the annotation porpoise.dev/test-restore that last requested a test.",
-                      }
-                    activeSince:
-                      {
-                        type: string,
-                        format: date-time,
-                        description: "Time at which the tests were enabled or resumed.",
-                      }
-                    nextRun:
-                      {
-                        type: string,
-                        format: date-time,
-                        description: "Time at which the next test will start.",
-                      }
+                    phase: { type: string, enum: [Scheduled, Pending, Running, CleaningUp, Suspended, Invalid], description: "Current phase. The message gives details." }
+                    message: { type: string, maxLength: 4096, description: "Progress of the current test, or the reason why it cannot start." }
+                    observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
+                    observedRequest: { type: string, maxLength: 256, description: "Value of the annotation porpoise.dev/test-restore that last requested a test." }
+                    activeSince: { type: string, format: date-time, description: "Time at which the tests were enabled or resumed." }
+                    nextRun: { type: string, format: date-time, description: "Time at which the next test will start." }
                     current:
                       type: object
                       required: [backup, startTime]
                       description: The test in progress.
                       properties:
-                        backup:
-                          {
-                            type: string,
-                            maxLength: 253,
-                            description: "Name of the MySQLBackup under test. Retention and expiry do not delete it.",
-                          }
+                        backup: { type: string, maxLength: 253, description: "Name of the MySQLBackup under test. Retention and expiry do not delete it." }
                         startTime: { type: string, format: date-time, description: "Start time." }
                     lastResult:
                       type: object
                       required: [reason, message, endTime]
                       description: Result of the most recent test.
                       properties:
-                        reason:
-                          {
-                            type: string,
-                            enum:
-                              [
-                                Succeeded,
-                                NotStarted,
-                                RestoreFailed,
-                                CorruptData,
-                                AssertionFailed,
-                                AssertionInvalid,
-                                AssertionTimedOut,
-                              ],
-                            description: "Succeeded, or the kind of failure.",
-                          }
+                        reason: { type: string, enum: [Succeeded, NotStarted, RestoreFailed, CorruptData, AssertionFailed, AssertionInvalid, AssertionTimedOut], description: "Succeeded, or the kind of failure." }
                         message: { type: string, maxLength: 4096, description: "Human-readable result." }
                         endTime: { type: string, format: date-time, description: "Completion time." }
                     lastSuccess:
@@ -472,22 +332,7 @@ spec:
                       required: [backup, endTime, recoverySeconds]
                       description: The most recent successful test.
                       properties:
-                        backup:
-                          {
-                            type: string,
-                            maxLength: 253,
-                            description: "Name of the MySQLBackup that was restored.",
-                          }
+                        backup: { type: string, maxLength: 253, description: "Name of the MySQLBackup that was restored." }
                         endTime: { type: string, format: date-time, description: "Completion time." }
-                        recoverySeconds:
-                          {
-                            type: integer,
-                            format: int64,
-                            description: "Time taken to download the backup, replay the binary logs and open the data.",
-                          }
-                        restoredTo:
-                          {
-                            type: string,
-                            maxLength: 64,
-                            description: "Commit time of the last archived transaction in the restored data. Absent if only the backup was restored.",
-                          }
+                        recoverySeconds: { type: integer, format: int64, description: "Time taken to download the backup, replay the binary logs and open the data." }
+                        restoredTo: { type: string, maxLength: 64, description: "Commit time of the last archived transaction in the restored data. Absent if only the backup was restored." }

@@ -26,18 +26,8 @@ spec:
         status: {}
       additionalPrinterColumns:
         - { name: Location, type: string, jsonPath: .status.location, description: "Location of the store" }
-        - {
-            name: Phase,
-            type: string,
-            jsonPath: .status.phase,
-            description: "Whether the store is reachable",
-          }
-        - {
-            name: Backups,
-            type: integer,
-            jsonPath: .status.backups,
-            description: "Number of backups in the store",
-          }
+        - { name: Phase, type: string, jsonPath: .status.phase, description: "Whether the store is reachable" }
+        - { name: Backups, type: integer, jsonPath: .status.backups, description: "Number of backups in the store" }
         - { name: Size, type: string, jsonPath: .status.size, description: "Total size of the stored data" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
       schema:
@@ -73,28 +63,8 @@ spec:
                     spec.allowedNamespaces: a claim cannot be shared between namespaces; got pvc. Remove it, or use
                     nfs.
               properties:
-                secretName:
-                  {
-                    type: string,
-                    minLength: 1,
-                    maxLength: 253,
-                    x-kubernetes-validations:
-                      &objectName [
-                        {
-                          rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                          messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'",
-                        },
-                      ],
-                    description: "Name of the Secret with the credentials. If unset, the workload identity of serviceAccountName is used.",
-                  }
-                serviceAccountName:
-                  {
-                    type: string,
-                    minLength: 1,
-                    maxLength: 253,
-                    x-kubernetes-validations: *objectName,
-                    description: "ServiceAccount for the pods that access the store, for workload identity. It must exist in each cluster's namespace. Defaults to a ServiceAccount without permissions.",
-                  }
+                secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: &objectName [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'" }], description: "Name of the Secret with the credentials. If unset, the workload identity of serviceAccountName is used." }
+                serviceAccountName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "ServiceAccount for the pods that access the store, for workload identity. It must exist in each cluster's namespace. Defaults to a ServiceAccount without permissions." }
                 httpsProxy:
                   type: object
                   required: [url]
@@ -104,28 +74,9 @@ spec:
                     - rule: "self.url.matches('^https?://[^ /@?#]+/?$')"
                       message: "spec.httpsProxy.url: must be an HTTP or HTTPS URL without a login or path. Use a value such as http://proxy.example.com:3128, and secretName for the login."
                   properties:
-                    url:
-                      {
-                        type: string,
-                        maxLength: 300,
-                        description: "URL of the proxy, such as http://proxy.example.com:3128.",
-                      }
-                    secretName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        x-kubernetes-validations: *objectName,
-                        description: "Name of a Secret with the username and password for the proxy's Basic authentication.",
-                      }
-                    caSecretName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        x-kubernetes-validations: *objectName,
-                        description: "Name of a Secret whose ca.crt is also trusted, for a proxy that inspects TLS or has an https URL.",
-                      }
+                    url: { type: string, maxLength: 300, description: "URL of the proxy, such as http://proxy.example.com:3128." }
+                    secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret with the username and password for the proxy's Basic authentication." }
+                    caSecretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret whose ca.crt is also trusted, for a proxy that inspects TLS or has an https URL." }
                 s3:
                   type: object
                   required: [bucket]
@@ -134,33 +85,9 @@ spec:
                     bucket: { type: string, minLength: 3, maxLength: 63, description: Name of the bucket. }
                     prefix: { type: string, maxLength: 512, description: "Prefix for all object names." }
                     region: { type: string, maxLength: 63, description: "Region of the bucket." }
-                    endpoint:
-                      {
-                        type: string,
-                        maxLength: 512,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "self.matches('^https?://[^ ]+$')",
-                              messageExpression: "'spec.s3.endpoint: must be a URL; got ' + self + '. Use a value such as https://s3.example.com.'",
-                            },
-                          ],
-                        description: "Endpoint URL of an S3-compatible service. Defaults to Amazon S3.",
-                      }
-                    pathStyle:
-                      {
-                        type: boolean,
-                        default: false,
-                        description: "If true, requests use path-style addressing, which most S3-compatible services require.",
-                      }
-                    caSecretName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        x-kubernetes-validations: *objectName,
-                        description: "Name of a Secret whose ca.crt verifies the endpoint's certificate.",
-                      }
+                    endpoint: { type: string, maxLength: 512, x-kubernetes-validations: [{ rule: "self.matches('^https?://[^ ]+$')", messageExpression: "'spec.s3.endpoint: must be a URL; got ' + self + '. Use a value such as https://s3.example.com.'" }], description: "Endpoint URL of an S3-compatible service. Defaults to Amazon S3." }
+                    pathStyle: { type: boolean, default: false, description: "If true, requests use path-style addressing, which most S3-compatible services require." }
+                    caSecretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret whose ca.crt verifies the endpoint's certificate." }
                     storageClass:
                       type: string
                       minLength: 1
@@ -169,13 +96,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: "self != 'GLACIER' && self != 'DEEP_ARCHIVE'"
                           messageExpression: "'spec.s3.storageClass: must allow immediate reads; got ' + self + '. Use a class such as STANDARD_IA or GLACIER_IR.'"
-                    kmsKeyId:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 2048,
-                        description: "ID, ARN or alias of the KMS key that encrypts new objects (SSE-KMS). Defaults to the bucket's encryption.",
-                      }
+                    kmsKeyId: { type: string, minLength: 1, maxLength: 2048, description: "ID, ARN or alias of the KMS key that encrypts new objects (SSE-KMS). Defaults to the bucket's encryption." }
                 gcs:
                   type: object
                   required: [bucket]
@@ -183,88 +104,31 @@ spec:
                   properties:
                     bucket: { type: string, minLength: 3, maxLength: 222, description: Name of the bucket. }
                     prefix: { type: string, maxLength: 512, description: "Prefix for all object names." }
-                    kmsKeyName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 512,
-                        description: "Full resource name of the Cloud KMS key that encrypts new objects. Defaults to the bucket's encryption.",
-                      }
+                    kmsKeyName: { type: string, minLength: 1, maxLength: 512, description: "Full resource name of the Cloud KMS key that encrypts new objects. Defaults to the bucket's encryption." }
                 azure:
                   type: object
                   required: [container]
                   description: Azure Blob Storage.
                   properties:
-                    container:
-                      { type: string, minLength: 3, maxLength: 63, description: Name of the container. }
+                    container: { type: string, minLength: 3, maxLength: 63, description: Name of the container. }
                     prefix: { type: string, maxLength: 512, description: "Prefix for all object names." }
-                    endpoint:
-                      {
-                        type: string,
-                        maxLength: 512,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "self.matches('^https?://[^ ]+$')",
-                              messageExpression: "'spec.azure.endpoint: must be a URL; got ' + self + '. Use a value such as https://shop.blob.core.windows.net.'",
-                            },
-                          ],
-                        description: "URL of the storage account, such as https://shop.blob.core.windows.net.",
-                      }
-                    encryptionScope:
-                      {
-                        type: string,
-                        minLength: 3,
-                        maxLength: 63,
-                        description: "Encryption scope of new blobs, which selects their key. Defaults to the container's scope.",
-                      }
+                    endpoint: { type: string, maxLength: 512, x-kubernetes-validations: [{ rule: "self.matches('^https?://[^ ]+$')", messageExpression: "'spec.azure.endpoint: must be a URL; got ' + self + '. Use a value such as https://shop.blob.core.windows.net.'" }], description: "URL of the storage account, such as https://shop.blob.core.windows.net." }
+                    encryptionScope: { type: string, minLength: 3, maxLength: 63, description: "Encryption scope of new blobs, which selects their key. Defaults to the container's scope." }
                 pvc:
                   type: object
                   required: [claimName]
                   description: >-
                     A PersistentVolumeClaim in the same namespace that several pods can mount concurrently.
                   properties:
-                    claimName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        x-kubernetes-validations: *objectName,
-                        description: Name of the PersistentVolumeClaim.,
-                      }
-                    path:
-                      {
-                        type: string,
-                        maxLength: 1024,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "!self.startsWith('/') && !self.contains('..')",
-                              messageExpression: "'spec.pvc.path: must be a relative path; got ' + self + '. Use a value such as backups/shop.'",
-                            },
-                          ],
-                        description: "Directory on the volume.",
-                      }
+                    claimName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: Name of the PersistentVolumeClaim. }
+                    path: { type: string, maxLength: 1024, x-kubernetes-validations: [{ rule: "!self.startsWith('/') && !self.contains('..')", messageExpression: "'spec.pvc.path: must be a relative path; got ' + self + '. Use a value such as backups/shop.'" }], description: "Directory on the volume." }
                 nfs:
                   type: object
                   required: [server, path]
                   description: An NFS server.
                   properties:
                     server: { type: string, minLength: 1, maxLength: 253, description: Host name or address. }
-                    path:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 1024,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "self.startsWith('/')",
-                              messageExpression: "'spec.nfs.path: must begin with a slash; got ' + self + '. Use a value such as /exports/mysql.'",
-                            },
-                          ],
-                        description: "Exported directory.",
-                      }
+                    path: { type: string, minLength: 1, maxLength: 1024, x-kubernetes-validations: [{ rule: "self.startsWith('/')", messageExpression: "'spec.nfs.path: must begin with a slash; got ' + self + '. Use a value such as /exports/mysql.'" }], description: "Exported directory." }
                 allowedNamespaces:
                   type: array
                   maxItems: 256
@@ -278,18 +142,8 @@ spec:
               type: object
               description: Observed state of the store. Read-only.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Checking, Ready, Unreachable],
-                    description: "Whether the store is reachable. The conditions give details.",
-                  }
-                observedGeneration:
-                  {
-                    type: integer,
-                    format: int64,
-                    description: "The metadata.generation that this status describes.",
-                  }
+                phase: { type: string, enum: [Checking, Ready, Unreachable], description: "Whether the store is reachable. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
@@ -301,60 +155,19 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Condition type: Ready." }
-                      status:
-                        {
-                          type: string,
-                          enum: ["True", "False", Unknown],
-                          description: "Status of the condition: True, False or Unknown.",
-                        }
-                      reason:
-                        {
-                          type: string,
-                          maxLength: 64,
-                          description: "Machine-readable reason for the condition's status.",
-                        }
-                      message:
-                        {
-                          type: string,
-                          maxLength: 4096,
-                          description: "Human-readable explanation of the condition's status.",
-                        }
-                      lastTransitionTime:
-                        {
-                          type: string,
-                          format: date-time,
-                          description: "Time at which the condition's status last changed.",
-                        }
-                      observedGeneration:
-                        {
-                          type: integer,
-                          format: int64,
-                          description: "The metadata.generation that this condition describes.",
-                        }
-                location:
-                  {
-                    type: string,
-                    maxLength: 2048,
-                    description: "Location of the store, such as s3://shop-mysql/prod.",
-                  }
-                backups:
-                  { type: integer, format: int64, description: "Number of complete backups in the store." }
-                differentials:
-                  {
-                    type: integer,
-                    format: int32,
-                    description: "Number of the backups that are differential.",
-                  }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
+                location: { type: string, maxLength: 2048, description: "Location of the store, such as s3://shop-mysql/prod." }
+                backups: { type: integer, format: int64, description: "Number of complete backups in the store." }
+                differentials: { type: integer, format: int32, description: "Number of the backups that are differential." }
                 missingBases:
                   type: array
                   maxItems: 5
                   x-kubernetes-list-type: atomic
                   description: Paths of up to five full backups that differential backups need but the store does not contain.
                   items: { type: string, maxLength: 1024 }
-                size:
-                  {
-                    type: string,
-                    maxLength: 20,
-                    description: "Total size of the stored data, such as 120Gi.",
-                  }
+                size: { type: string, maxLength: 20, description: "Total size of the stored data, such as 120Gi." }
                 checkedAt: { type: string, format: date-time, description: "Time of the last health check." }

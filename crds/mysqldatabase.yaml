@@ -25,12 +25,7 @@ spec:
       subresources:
         status: {}
       additionalPrinterColumns:
-        - {
-            name: Cluster,
-            type: string,
-            jsonPath: .spec.cluster,
-            description: "Cluster that hosts the database",
-          }
+        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: "Cluster that hosts the database" }
         - { name: Database, type: string, jsonPath: .status.name, description: Name of the database in MySQL }
         - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
@@ -153,18 +148,8 @@ spec:
               type: object
               description: Observed state of the database. Read-only.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Pending, Ready, Failed, Deleting],
-                    description: "Current phase. The conditions give details.",
-                  }
-                observedGeneration:
-                  {
-                    type: integer,
-                    format: int64,
-                    description: "The metadata.generation that this status describes.",
-                  }
+                phase: { type: string, enum: [Pending, Ready, Failed, Deleting], description: "Current phase. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
@@ -176,46 +161,11 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Condition type: Ready or Stalled." }
-                      status:
-                        {
-                          type: string,
-                          enum: ["True", "False", Unknown],
-                          description: "Status of the condition: True, False or Unknown.",
-                        }
-                      reason:
-                        {
-                          type: string,
-                          maxLength: 64,
-                          description: "Machine-readable reason for the condition's status.",
-                        }
-                      message:
-                        {
-                          type: string,
-                          maxLength: 4096,
-                          description: "Human-readable explanation of the condition's status.",
-                        }
-                      lastTransitionTime:
-                        {
-                          type: string,
-                          format: date-time,
-                          description: "Time at which the condition's status last changed.",
-                        }
-                      observedGeneration:
-                        {
-                          type: integer,
-                          format: int64,
-                          description: "The metadata.generation that this condition describes.",
-                        }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 name: { type: string, maxLength: 64, description: Name of the database in MySQL. }
-                replicatedFrom:
-                  {
-                    type: string,
-                    maxLength: 253,
-                    description: "On a replica cluster: the source cluster, which manages the database until a promotion.",
-                  }
-                counterpart:
-                  {
-                    type: string,
-                    maxLength: 317,
-                    description: "On a replica cluster: the source's MySQLDatabase, as namespace/name, from which this one takes over in a promotion.",
-                  }
+                replicatedFrom: { type: string, maxLength: 253, description: "On a replica cluster: the source cluster, which manages the database until a promotion." }
+                counterpart: { type: string, maxLength: 317, description: "On a replica cluster: the source's MySQLDatabase, as namespace/name, from which this one takes over in a promotion." }

@@ -28,12 +28,7 @@ spec:
         - { name: Cluster, type: string, jsonPath: .spec.cluster, description: "Target cluster" }
         - { name: Type, type: string, jsonPath: .spec.type, description: "Operation type" }
         - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
-        - {
-            name: Progress,
-            type: string,
-            jsonPath: .status.progress,
-            description: "Completed steps / total steps",
-          }
+        - { name: Progress, type: string, jsonPath: .status.progress, description: "Completed steps / total steps" }
         - {
             name: By,
             type: string,
@@ -41,13 +36,7 @@ spec:
             description: "User who requested the operation",
           }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
-        - {
-            name: Result,
-            type: string,
-            jsonPath: .status.result,
-            priority: 1,
-            description: "Result of the operation",
-          }
+        - { name: Result, type: string, jsonPath: .status.result, priority: 1, description: "Result of the operation" }
       schema:
         openAPIV3Schema:
           type: object
@@ -501,11 +490,7 @@ spec:
                     description: "Current phase. The conditions give details.",
                   }
                 observedGeneration:
-                  {
-                    type: integer,
-                    format: int64,
-                    description: "The metadata.generation that this status describes.",
-                  }
+                  { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
@@ -516,46 +501,21 @@ spec:
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
-                      type:
-                        { type: string, maxLength: 64, description: "Condition type: Complete or Failed." }
+                      type: { type: string, maxLength: 64, description: "Condition type: Complete or Failed." }
                       status:
-                        {
-                          type: string,
-                          enum: ["True", "False", Unknown],
-                          description: "Status of the condition: True, False or Unknown.",
-                        }
-                      reason:
-                        {
-                          type: string,
-                          maxLength: 64,
-                          description: "Machine-readable reason for the condition's status.",
-                        }
-                      message:
-                        {
-                          type: string,
-                          maxLength: 4096,
-                          description: "Human-readable explanation of the condition's status.",
-                        }
+                        { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
                       lastTransitionTime:
-                        {
-                          type: string,
-                          format: date-time,
-                          description: "Time at which the condition's status last changed.",
-                        }
+                        { type: string, format: date-time, description: "Time at which the condition's status last changed." }
                       observedGeneration:
-                        {
-                          type: integer,
-                          format: int64,
-                          description: "The metadata.generation that this condition describes.",
-                        }
-                progress:
-                  { type: string, maxLength: 16, description: "Completed steps / total steps, such as 1/3." }
+                        { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
+                progress: { type: string, maxLength: 16, description: "Completed steps / total steps, such as 1/3." }
                 lastProgress:
                   type: object
                   description: The last observed progress of a clone, restore, catch-up or comparison. Omitted if spec.timeout is set.
                   properties:
-                    time:
-                      { type: string, format: date-time, description: "Time at which a counter last rose." }
+                    time: { type: string, format: date-time, description: "Time at which a counter last rose." }
                     counters:
                       type: object
                       maxProperties: 256
@@ -571,12 +531,7 @@ spec:
                     type: object
                     required: [name, phase]
                     properties:
-                      name:
-                        {
-                          type: string,
-                          maxLength: 128,
-                          description: "Name of the step, such as restart shop-1.",
-                        }
+                      name: { type: string, maxLength: 128, description: "Name of the step, such as restart shop-1." }
                       phase:
                         {
                           type: string,
@@ -584,11 +539,7 @@ spec:
                           description: "Phase of the step.",
                         }
                       message:
-                        {
-                          type: string,
-                          maxLength: 1024,
-                          description: "What the step is waiting for, or its result.",
-                        }
+                        { type: string, maxLength: 1024, description: "What the step is waiting for, or its result." }
                       startTime: { type: string, format: date-time, description: "Start time." }
                       endTime: { type: string, format: date-time, description: "Completion time." }
                 before:
@@ -598,9 +549,7 @@ spec:
                     State before the operation: the primary, and the previous values of the fields that the operation
                     changed.
                   additionalProperties: { type: string, maxLength: 4096 }
-                result:
-                  { type: string, maxLength: 4096, description: "Human-readable result of the operation." }
+                result: { type: string, maxLength: 4096, description: "Human-readable result of the operation." }
                 startTime: { type: string, format: date-time, description: "Start time." }
                 completionTime: { type: string, format: date-time, description: "Completion time." }
-                duration:
-                  { type: string, maxLength: 16, description: "Duration of the operation, such as 4s." }
+                duration: { type: string, maxLength: 16, description: "Duration of the operation, such as 4s." }

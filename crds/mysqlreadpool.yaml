@@ -29,30 +29,10 @@ spec:
           statusReplicasPath: .status.instances
           labelSelectorPath: .status.selector
       additionalPrinterColumns:
-        - {
-            name: Cluster,
-            type: string,
-            jsonPath: .spec.cluster,
-            description: "Cluster that contains the pool",
-          }
-        - {
-            name: Pool,
-            type: string,
-            jsonPath: .spec.pool,
-            description: "Name of the pool in spec.readReplicas",
-          }
-        - {
-            name: Wanted,
-            type: integer,
-            jsonPath: .spec.instances,
-            description: "Desired number of instances",
-          }
-        - {
-            name: Instances,
-            type: integer,
-            jsonPath: .status.instances,
-            description: "Current number of instances",
-          }
+        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: "Cluster that contains the pool" }
+        - { name: Pool, type: string, jsonPath: .spec.pool, description: "Name of the pool in spec.readReplicas" }
+        - { name: Wanted, type: integer, jsonPath: .spec.instances, description: "Desired number of instances" }
+        - { name: Instances, type: integer, jsonPath: .status.instances, description: "Current number of instances" }
         - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
       schema:
@@ -105,18 +85,8 @@ spec:
               type: object
               description: Observed state of the pool. Read-only.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Scaling, Ready, Waiting],
-                    description: "Current phase. The conditions give details.",
-                  }
-                observedGeneration:
-                  {
-                    type: integer,
-                    format: int64,
-                    description: "The metadata.generation that this status describes.",
-                  }
+                phase: { type: string, enum: [Scaling, Ready, Waiting], description: "Current phase. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
@@ -128,35 +98,10 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Condition type: Ready." }
-                      status:
-                        {
-                          type: string,
-                          enum: ["True", "False", Unknown],
-                          description: "Status of the condition: True, False or Unknown.",
-                        }
-                      reason:
-                        {
-                          type: string,
-                          maxLength: 64,
-                          description: "Machine-readable reason for the condition's status.",
-                        }
-                      message:
-                        {
-                          type: string,
-                          maxLength: 4096,
-                          description: "Human-readable explanation of the condition's status.",
-                        }
-                      lastTransitionTime:
-                        {
-                          type: string,
-                          format: date-time,
-                          description: "Time at which the condition's status last changed.",
-                        }
-                      observedGeneration:
-                        {
-                          type: integer,
-                          format: int64,
-                          description: "The metadata.generation that this condition describes.",
-                        }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 instances: { type: integer, format: int32, description: "Current number of instances." }
                 selector: { type: string, maxLength: 512, description: "Label selector of the pool's pods." }

@@ -25,18 +25,8 @@ spec:
       subresources:
         status: {}
       additionalPrinterColumns:
-        - {
-            name: Cluster,
-            type: string,
-            jsonPath: .spec.cluster,
-            description: The cluster whose data is replaced,
-          }
-        - {
-            name: To,
-            type: string,
-            jsonPath: .status.restoredTo,
-            description: "Point in time or transaction that was restored",
-          }
+        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: The cluster whose data is replaced }
+        - { name: To, type: string, jsonPath: .status.restoredTo, description: "Point in time or transaction that was restored" }
         - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
       schema:
@@ -144,13 +134,7 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  x-kubernetes-validations:
-                    [
-                      {
-                        rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                        messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'",
-                      },
-                    ]
+                  x-kubernetes-validations: [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'" }]
                   description: Name of a MySQLBackup in this namespace. Immutable.
                 followed:
                   type: boolean
@@ -238,20 +222,8 @@ spec:
                     type: object
                     required: [database, name]
                     properties:
-                      database:
-                        {
-                          type: string,
-                          minLength: 1,
-                          maxLength: 64,
-                          description: "Database that contained the table, without quotes.",
-                        }
-                      name:
-                        {
-                          type: string,
-                          minLength: 1,
-                          maxLength: 64,
-                          description: "Name of the table, without quotes.",
-                        }
+                      database: { type: string, minLength: 1, maxLength: 64, description: "Database that contained the table, without quotes." }
+                      name: { type: string, minLength: 1, maxLength: 64, description: "Name of the table, without quotes." }
                 into:
                   type: string
                   minLength: 1
@@ -283,28 +255,8 @@ spec:
               type: object
               description: Observed state of the restore. Read-only.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum:
-                      [
-                        Pending,
-                        Preparing,
-                        Replaying,
-                        Swapping,
-                        AwaitingConclusion,
-                        Accepted,
-                        Reverted,
-                        Failed,
-                      ],
-                    description: "Current phase. The conditions give details.",
-                  }
-                observedGeneration:
-                  {
-                    type: integer,
-                    format: int64,
-                    description: "The metadata.generation that this status describes.",
-                  }
+                phase: { type: string, enum: [Pending, Preparing, Replaying, Swapping, AwaitingConclusion, Accepted, Reverted, Failed], description: "Current phase. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
@@ -315,72 +267,21 @@ spec:
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
-                      type:
-                        { type: string, maxLength: 64, description: "Condition type: Complete or Failed." }
-                      status:
-                        {
-                          type: string,
-                          enum: ["True", "False", Unknown],
-                          description: "Status of the condition: True, False or Unknown.",
-                        }
-                      reason:
-                        {
-                          type: string,
-                          maxLength: 64,
-                          description: "Machine-readable reason for the condition's status.",
-                        }
-                      message:
-                        {
-                          type: string,
-                          maxLength: 4096,
-                          description: "Human-readable explanation of the condition's status.",
-                        }
-                      lastTransitionTime:
-                        {
-                          type: string,
-                          format: date-time,
-                          description: "Time at which the condition's status last changed.",
-                        }
-                      observedGeneration:
-                        {
-                          type: integer,
-                          format: int64,
-                          description: "The metadata.generation that this condition describes.",
-                        }
-                restoredTo:
-                  {
-                    type: string,
-                    maxLength: 1024,
-                    description: "Time or transaction that the data was restored to.",
-                  }
-                instance:
-                  {
-                    type: string,
-                    maxLength: 63,
-                    description: "Instance on whose volume the data directory is swapped. It keeps the previous data until you set conclude.",
-                  }
+                      type: { type: string, maxLength: 64, description: "Condition type: Complete or Failed." }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
+                restoredTo: { type: string, maxLength: 1024, description: "Time or transaction that the data was restored to." }
+                instance: { type: string, maxLength: 63, description: "Instance on whose volume the data directory is swapped. It keeps the previous data until you set conclude." }
                 swap:
                   type: object
                   description: Identity and progress of the most recent data directory swap.
                   properties:
                     clusterId: { type: string, maxLength: 36, description: "Cluster ID after the swap." }
-                    closedTime:
-                      {
-                        type: string,
-                        format: date-time,
-                        description: "Time at which the cluster stopped accepting clients for the swap.",
-                      }
-                    orderedTime:
-                      {
-                        type: string,
-                        format: date-time,
-                        description: "Time at which the instance was instructed to start the swap.",
-                      }
-                    failure:
-                      {
-                        type: string,
-                        maxLength: 4096,
-                        description: "Reason why the restored data is being discarded.",
-                      }
+                    closedTime: { type: string, format: date-time, description: "Time at which the cluster stopped accepting clients for the swap." }
+                    orderedTime: { type: string, format: date-time, description: "Time at which the instance was instructed to start the swap." }
+                    failure: { type: string, maxLength: 4096, description: "Reason why the restored data is being discarded." }
                 startTime: { type: string, format: date-time, description: "Start time." }
                 endTime: { type: string, format: date-time, description: "Completion time." }

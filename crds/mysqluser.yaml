@@ -25,22 +25,11 @@ spec:
       subresources:
         status: {}
       additionalPrinterColumns:
-        - {
-            name: Cluster,
-            type: string,
-            jsonPath: .spec.cluster,
-            description: "Cluster that hosts the account",
-          }
+        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: "Cluster that hosts the account" }
         - { name: User, type: string, jsonPath: .status.name, description: Name of the account in MySQL }
         - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
-        - {
-            name: Secret,
-            type: string,
-            jsonPath: .status.secret,
-            priority: 1,
-            description: "Secret with the connection details",
-          }
+        - { name: Secret, type: string, jsonPath: .status.secret, priority: 1, description: "Secret with the connection details" }
       schema:
         openAPIV3Schema:
           type: object
@@ -130,28 +119,8 @@ spec:
                     Secret with a password that you supply. If unset, Porpoise generates a password and stores it in
                     the Secret <name>-mysql.
                   properties:
-                    secretName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        x-kubernetes-validations:
-                          &objectName [
-                            {
-                              rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                              messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'",
-                            },
-                          ],
-                        description: "Name of a Secret in the same namespace.",
-                      }
-                    key:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        default: password,
-                        description: "Key in the Secret that holds the password.",
-                      }
+                    secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: &objectName [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'" }], description: "Name of a Secret in the same namespace." }
+                    key: { type: string, minLength: 1, maxLength: 253, default: password, description: "Key in the Secret that holds the password." }
                 rotate:
                   type: string
                   maxLength: 20
@@ -249,34 +218,10 @@ spec:
                   type: object
                   description: Resource limits of the account. 0 or unset means unlimited.
                   properties:
-                    connections:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 0,
-                        description: "Maximum number of concurrent connections.",
-                      }
-                    queriesPerHour:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 0,
-                        description: "Maximum number of statements per hour.",
-                      }
-                    updatesPerHour:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 0,
-                        description: "Maximum number of data-modifying statements per hour.",
-                      }
-                    connectionsPerHour:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 0,
-                        description: "Maximum number of logins per hour.",
-                      }
+                    connections: { type: integer, format: int32, minimum: 0, description: "Maximum number of concurrent connections." }
+                    queriesPerHour: { type: integer, format: int32, minimum: 0, description: "Maximum number of statements per hour." }
+                    updatesPerHour: { type: integer, format: int32, minimum: 0, description: "Maximum number of data-modifying statements per hour." }
+                    connectionsPerHour: { type: integer, format: int32, minimum: 0, description: "Maximum number of logins per hour." }
                 locked:
                   type: boolean
                   default: false
@@ -303,18 +248,8 @@ spec:
               type: object
               description: Observed state of the account. Read-only.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Pending, Ready, Failed, Deleting],
-                    description: "Current phase. The conditions give details.",
-                  }
-                observedGeneration:
-                  {
-                    type: integer,
-                    format: int64,
-                    description: "The metadata.generation that this status describes.",
-                  }
+                phase: { type: string, enum: [Pending, Ready, Failed, Deleting], description: "Current phase. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
@@ -326,63 +261,22 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Condition type: Ready or Stalled." }
-                      status:
-                        {
-                          type: string,
-                          enum: ["True", "False", Unknown],
-                          description: "Status of the condition: True, False or Unknown.",
-                        }
-                      reason:
-                        {
-                          type: string,
-                          maxLength: 64,
-                          description: "Machine-readable reason for the condition's status.",
-                        }
-                      message:
-                        {
-                          type: string,
-                          maxLength: 4096,
-                          description: "Human-readable explanation of the condition's status.",
-                        }
-                      lastTransitionTime:
-                        {
-                          type: string,
-                          format: date-time,
-                          description: "Time at which the condition's status last changed.",
-                        }
-                      observedGeneration:
-                        {
-                          type: integer,
-                          format: int64,
-                          description: "The metadata.generation that this condition describes.",
-                        }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 name: { type: string, maxLength: 32, description: Name of the account in MySQL. }
-                replicatedFrom:
-                  {
-                    type: string,
-                    maxLength: 253,
-                    description: "On a replica cluster: the source cluster, which manages the account until a promotion.",
-                  }
-                counterpart:
-                  {
-                    type: string,
-                    maxLength: 317,
-                    description: "On a replica cluster: the source's MySQLUser, as namespace/name, from which this one takes over in a promotion.",
-                  }
+                replicatedFrom: { type: string, maxLength: 253, description: "On a replica cluster: the source cluster, which manages the account until a promotion." }
+                counterpart: { type: string, maxLength: 317, description: "On a replica cluster: the source's MySQLUser, as namespace/name, from which this one takes over in a promotion." }
                 hosts:
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
                   description: Hosts for which the account exists.
                   items: { type: string, maxLength: 255 }
-                secret:
-                  {
-                    type: string,
-                    maxLength: 253,
-                    description: "Name of the Secret with the connection details.",
-                  }
-                passwordChangedAt:
-                  { type: string, format: date-time, description: "Time of the last password change." }
+                secret: { type: string, maxLength: 253, description: "Name of the Secret with the connection details." }
+                passwordChangedAt: { type: string, format: date-time, description: "Time of the last password change." }
                 binding:
                   type: object
                   description: Reference to the same Secret for the Service Binding specification.

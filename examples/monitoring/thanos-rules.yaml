@@ -48,7 +48,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} will stop accepting writes if it loses another member (reachable voting members: {{ $value }})."
+          summary: 'MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} will stop accepting writes if it loses another member (reachable voting members: {{ $value }}).'
           description: Run kubectl porpoise status to find the unavailable member, then bring it back online or rebuild it.
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoisenosparevoter
@@ -78,7 +78,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} needs manual intervention: {{ $labels.reason }}."
+          summary: 'MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} needs manual intervention: {{ $labels.reason }}.'
           description: The cluster's Stalled condition gives the cause and the remedy.
           page: docs/troubleshooting.md#conditions
           runbook_url: docs/runbooks.md#porpoiseclusterstalled
@@ -159,7 +159,7 @@ groups:
           severity: warning
         annotations:
           summary: Agents of {{ $labels.namespace }}/{{ $labels.mysql_cluster }} lack a data-safety fix of the installed Porpoise release.
-          description: "Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted."
+          description: 'Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted.'
           page: docs/failover.md#agents-that-lack-a-data-safety-fix
           runbook_url: docs/runbooks.md#porpoiseagentlackssafetyfix
       - alert: PorpoiseAccountFailed
@@ -168,7 +168,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} has {{ $labels.kind }} objects in phase Failed (count: {{ $value }})."
+          summary: 'MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} has {{ $labels.kind }} objects in phase Failed (count: {{ $value }}).'
           description: Run kubectl get mysqlusers,mysqldatabases, and read the conditions of the failed objects.
           page: docs/accounts.md
           runbook_url: docs/runbooks.md#porpoiseaccountfailed

@@ -73,12 +73,7 @@ spec:
   matchConstraints:
     resourceRules:
       - { apiGroups: [batch], apiVersions: [v1], resources: [jobs], operations: [CREATE] }
-      - {
-          apiGroups: [apps],
-          apiVersions: [v1],
-          resources: [deployments, daemonsets],
-          operations: [CREATE, UPDATE],
-        }
+      - { apiGroups: [apps], apiVersions: [v1], resources: [deployments, daemonsets], operations: [CREATE, UPDATE] }
       - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE] }
   matchConditions:
     # The dry run of a replacement pod must get the same response as the StatefulSet controller would.
