@@ -146,11 +146,15 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
     faultAt: number,
     deadlineMs: number,
   ): Promise<PrimaryAndTerm> {
-    const pods = await readInstancePods(this.ref);
+    let pods = await readInstancePods(this.ref);
+    let listedAt = Date.now();
     const found = await waitFor(
       "a primary to be elected in a new term",
       { deadlineMs, everyMs: 100 },
       async () => {
+        // During a slow failover, a re-created pod with a new address can become the primary.
+        if (Date.now() - listedAt > POD_LIST_MAX_AGE_MS)
+          [pods, listedAt] = [await readInstancePods(this.ref), Date.now()];
         const primary = findWritablePrimary({ members: await readMemberStatuses(pods, 500) });
         return primary && primary.term > before.term ? { value: primary } : `still term ${before.term}`;
       },
