@@ -20,6 +20,7 @@ import { getPeerHost, readAgentEnv, type AgentEnv } from "./env";
 import { findInstanceFence, stopMysqldWhenFenced } from "./fence/fence";
 import { createFencedAgentApi, createFencedProbes, checkMysqldStopped } from "./fence/fencedMember";
 import { buildFencedStatus } from "./fence/fencedStatus";
+import { readCorruptionRecord, summariseCorruption } from "./mysqld/corruptionRecord";
 import { watchHostStats } from "./hostStats";
 import {
   createAgentApi,
@@ -224,6 +225,7 @@ async function runFencedAgent(
       version,
       durable: store.durable,
       disk: hostStats.disk(),
+      corruption: summariseCorruption(readCorruptionRecord(env.paths.datadir)),
       bundle: { sha256 },
       fence: findInstanceFence(intents.current(), instance) ?? fence,
       intent: intents.current(),

@@ -58,6 +58,9 @@ function addGauges(registry: Registry, source: AgentMetricsSource): void {
   );
   gauge("mysqld_up", "1 if mysqld is running", () => Number(source.status().mysqld === "running"));
   gauge("diverged", "1 if the member has errant transactions", () => Number(source.status().errant !== ""));
+  gauge("data_corrupt", "1 if InnoDB has found a corrupt page in the member's data", () =>
+    Number(source.status().corruption !== undefined),
+  );
   gauge("replication_lag_seconds", "Replication lag of the member, in seconds", () =>
     seconds(source.status().lagMs),
   );

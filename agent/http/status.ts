@@ -77,6 +77,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     externalAcknowledgers: snapshot.externalAcknowledgers,
     safetyLevel: AGENT_SAFETY_LEVEL,
     errant: report.errant,
+    corruption: snapshot.corruption,
     quorum: report.quorum,
     lastFailover: lastFailover(history),
     lastWritable: history.lastWritable,

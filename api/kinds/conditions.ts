@@ -50,7 +50,7 @@ export const CONDITION_REASONS = {
   AgentsPatched: ["DataSafetyFixMissing"],
   Replicating: ["Lagging", "Broken", "Diverged", "Restarting"],
   ConfigApplied: ["RestartPending", "WindowPending", "Rejected"],
-  StorageHealthy: ["Filling", "Full", "Deleted", "GrowFailed"],
+  StorageHealthy: ["Filling", "Full", "Deleted", "GrowFailed", "Corrupt"],
   DiskResponsive: ["SlowDisk", "WriteProbeFailed"],
   Encrypted: ["PlainTablespaces"],
   Recoverable: ["NoStore", "ArchiveGap", "ArchiveBehind", "BackupOverdue", "BackupFailed"],

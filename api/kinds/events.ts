@@ -30,6 +30,7 @@ export const EVENT_TYPE_BY_REASON = {
   ConfigApplied: "Normal",
   ConfigUndone: "Warning",
   VolumeGrown: "Normal",
+  DataCorrupt: "Warning",
   DiskFilling: "Warning",
   VolumeDeleted: "Warning",
   Upgraded: "Normal",

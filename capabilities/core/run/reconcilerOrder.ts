@@ -89,6 +89,11 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     ],
     writes: ["operation", "instances", "needsCurrentAgents"],
   },
+  replacement: {
+    after: ["operations"],
+    reads: ["instances", "exchange", "operation"],
+    writes: ["replacements"],
+  },
   restores: { after: ["operations"], reads: ["credentials", "instances", "operation"], writes: ["exchange"] },
   backups: { after: ["restores"], reads: ["instances", "exchange"], writes: ["backups"] },
   archive: { after: ["backups"], reads: ["instances"], writes: ["archive"] },

@@ -2,6 +2,7 @@
 import type { Drill } from "../drill";
 import { ACCOUNT_DRILLS } from "./accounts";
 import { BACKUP_DRILLS } from "./backups";
+import { CORRUPT_PAGE_DRILLS } from "./corruptPage";
 import { EXHAUSTED_RESOURCE_DRILLS } from "./exhaustedResources";
 import { HANGING_CLIENTS_DRILL } from "./hangingClients";
 import { LOST_MEMBER_DRILLS } from "./lostMembers";
@@ -13,6 +14,7 @@ import { SNAPSHOT_DRILLS } from "./snapshots";
 
 export const DRILLS: readonly Drill[] = [
   ...EXHAUSTED_RESOURCE_DRILLS,
+  ...CORRUPT_PAGE_DRILLS,
   ...SITE_DRILLS,
   ...LOST_MEMBER_DRILLS,
   HANGING_CLIENTS_DRILL,
