@@ -63,14 +63,9 @@ const call = (what: string, namespace: string, other = mysql): Flow => ({
 });
 
 const REFUSED: readonly Flow[] = [
-  {
-    what: "SQL connections from the controller",
-    pod: "watcher",
-    way: "egress",
-    port: 3306,
-    other: mysql,
-    namespace: "retail",
-  },
+  { ...call("the MySQL port of an unrelated pod", "retail", unrelatedPod), port: 3306 },
+  { ...call("the MySQL port of a proxy", "retail", buildClusterLabels("shop", "proxy")), port: 3306 },
+  { ...call("MySQL connections from admission", "retail"), pod: "admission", port: 3306 },
   { ...call("requests from admission to agents", "retail"), pod: "admission" },
   call("the agent port of an unrelated pod", "retail", unrelatedPod),
   { what: "the agent port outside the cluster", pod: "watcher", way: "egress", port: 9443 },
@@ -163,13 +158,16 @@ describe("the operator's network policies", () => {
   test.each(ALLOWED)("allow $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(true));
   test.each(REFUSED)("deny $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(false));
 
-  test("let the controller reach agents only in watched namespaces", () => {
-    const where = ["retail", "shop", "other", OPERATOR_NAMESPACE];
-    const reached = (specs: readonly Spec[]) =>
-      where.filter((namespace) => isAllowed(call("an intent", namespace), specs));
-    expect(reached(everywhere)).toEqual(where);
-    expect(reached(limited)).toEqual(["retail", "shop"]);
-  });
+  test.each([9443, 3306])(
+    "let the controller reach port %i of members only in watched namespaces",
+    (port) => {
+      const where = ["retail", "shop", "other", OPERATOR_NAMESPACE];
+      const reached = (specs: readonly Spec[]) =>
+        where.filter((namespace) => isAllowed({ ...call("a request", namespace), port }, specs));
+      expect(reached(everywhere)).toEqual(where);
+      expect(reached(limited)).toEqual(["retail", "shop"]);
+    },
+  );
 
   test("restrict webhooks, but not probes, to the configured API server addresses", () => {
     const named = specsFor({ PORPOISE_API_SERVER_ADDRESSES: "10.9.0.0/28,10.8.0.1/32" });

@@ -2,7 +2,7 @@
  * Builds the network policies of the operator's pods. Where policies are enforced, all other traffic is
  * denied. The API server has no label and is often not a pod, so it is allowed by port.
  */
-import { AGENT_PORT } from "../../api/wire/agent";
+import { AGENT_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import { LABEL, MANAGER_NAME } from "../../api/kinds/labels";
 import {
   OPERATOR_METRICS_PORT,
@@ -52,17 +52,15 @@ export type OperatorNetworkOptions = Pick<
 export function buildOperatorNetworkPolicies(options: OperatorNetworkOptions): KubernetesManifest[] {
   const { apiServerPorts, namespaces } = options;
   const apiServer: NetworkPolicyRule = { ports: apiServerPorts.map(tcp) };
-  const agents: NetworkPolicyRule = {
-    to: [
-      {
-        // Without a namespace selector, the rule would match only the operator's namespace and no agent.
-        namespaceSelector:
-          namespaces.length > 0 ? { matchExpressions: [matchNamespacesByName(namespaces)] } : {},
-        podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER_NAME } },
-      },
-    ],
-    ports: [tcp(AGENT_PORT)],
-  };
+  // Without a namespace selector, a rule would match only the operator's namespace and no cluster.
+  const namespaceSelector =
+    namespaces.length > 0 ? { matchExpressions: [matchNamespacesByName(namespaces)] } : {};
+  const toOwnPods = (port: number, labels = {}): NetworkPolicyRule => ({
+    to: [{ namespaceSelector, podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER_NAME, ...labels } } }],
+    ports: [tcp(port)],
+  });
+  const agents = toOwnPods(AGENT_PORT);
+  const primaryProbe = toOwnPods(MYSQL_PORT, { [LABEL.component]: "instance" });
   return [
     buildPolicy(PEPR_MODULE_NAME, OPERATOR_POD_LABELS.admission, {
       // Probes come from the node.
@@ -72,7 +70,7 @@ export function buildOperatorNetworkPolicies(options: OperatorNetworkOptions): K
     buildPolicy(CONTROLLER_DEPLOYMENT_NAME, OPERATOR_POD_LABELS.watcher, {
       // The controller serves only probes and metrics, although Pepr also listens on the webhook port.
       ingress: [{ ports: [tcp(OPERATOR_METRICS_PORT)] }],
-      egress: [dns, apiServer, agents],
+      egress: [dns, apiServer, agents, primaryProbe],
     }),
   ];
 }

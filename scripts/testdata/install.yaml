@@ -344,6 +344,15 @@ spec:
       ports:
         - protocol: TCP
           port: 9443
+    - to:
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/managed-by: porpoise
+              app.kubernetes.io/component: instance
+      ports:
+        - protocol: TCP
+          port: 3306
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
