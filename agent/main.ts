@@ -40,6 +40,8 @@ import { createAgentIdentityCheck, listenWithoutTls, listenWithMutualTls } from 
 import { forwardLateClients, yieldToNewPrimary } from "./lateClients";
 import { createAgentLogger, type AgentLogger } from "./log";
 import { QueryLogWatcher } from "./logs/watch";
+import { RootBlockerMonitor } from "./health/blocker";
+import { SessionManager } from "./sessions/manager";
 import { createMysqldForTopology, type MysqldWithTopologyFactory } from "./memberTopology";
 import { killMysqldViaSupervisor } from "./mysqld/supervisorClient";
 import { printDecryptedBinlog } from "./mysqld/printLog";
@@ -353,8 +355,12 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     readers: () => topology.readers(),
   });
   const hostStats = watchHostStats(env.paths.data);
+  const sessions = new SessionManager(mysql);
+  const isWritable = (): boolean => topology.member().mayWrite;
+  const rootBlocker = new RootBlockerMonitor({ often: mysql.often, sessions, isWritable, log });
+  rootBlocker.start();
   const about = { instance, version: env.version, sha256, refusedBundle: () => refused };
-  const view = { ...about, publisher, certificates, mysql, intents, hostStats, now };
+  const view = { ...about, publisher, certificates, mysql, intents, hostStats, sessions, rootBlocker, now };
   const metrics = createAgentMetrics({
     status: () => collectMemberStatus({ ...view, topology }),
     history: () => topology.history(),

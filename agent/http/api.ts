@@ -6,6 +6,7 @@ import { getErrorMessage } from "../../lib/errorMessage";
 import { ACCOUNTS_INSPECTION_REQUEST_SCHEMA } from "../../api/wire/accountsInspection";
 import { PASSWORDS_REQUEST_SCHEMA } from "../../api/wire/passwords";
 import { parseWireMessage } from "../../api/wire/schema";
+import { KILL_REQUEST_SCHEMA } from "../../api/wire/sessions";
 import { TRANSACTION_SKIP_REQUEST_SCHEMA, WRITER_ROLE_REQUEST_SCHEMA } from "../../api/wire/site";
 import { SWITCHOVER_REQUEST_SCHEMA } from "../../api/wire/transfer";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
@@ -34,6 +35,8 @@ import type { InPlaceRestoreHandler } from "./restore";
 import { buildMemberStatus, redactMemberStatus } from "./status";
 import type { DataVerifier } from "../verify/job";
 import { handleChecksumRequest } from "../verify/reader";
+import type { RootBlockerMonitor } from "../health/blocker";
+import type { SessionManager } from "../sessions/manager";
 import type { StatementStatisticsSource } from "../statements/history";
 import type { SwitchoverCheck } from "./switchoverCheck";
 
@@ -60,6 +63,8 @@ export interface AgentApiDependencies {
   readonly verification: DataVerifier;
   readonly transferCheck: SwitchoverCheck;
   readonly statements: StatementStatisticsSource;
+  readonly sessions: Pick<SessionManager, "list" | "kill">;
+  readonly rootBlocker: Pick<RootBlockerMonitor, "current">;
   /** SHA-256 of the running bundle. */
   readonly sha256: string;
   /** Returns the reason why the last uploaded bundle is not in use. */
@@ -113,6 +118,7 @@ export function collectMemberStatus(
     intent: intents.current(),
     foreign: intents.clusterMismatch(),
     disk: hostStats.disk(),
+    rootBlocker: dependencies.rootBlocker.current,
     pid: process.pid,
     rssBytes: process.memoryUsage.rss(),
     supervisorRssBytes: hostStats.supervisorRssBytes(),
@@ -175,6 +181,13 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
         ),
     statements: () => dependencies.statements.now().catch(toConflictResponse),
     example: (digest) => dependencies.statements.example(digest).catch(toConflictResponse),
+    listSessions: () => dependencies.sessions.list().catch(toConflictResponse),
+    async killSessions(body) {
+      const request = parseWireMessage(KILL_REQUEST_SCHEMA, body);
+      return typeof request === "string"
+        ? { status: 400, reason: request }
+        : dependencies.sessions.kill(request).catch(toConflictResponse);
+    },
     accounts: () => dependencies.mysql.declared(),
     putAccounts(body) {
       const request = parseAccountsRequest(DESIRED_ACCOUNTS_SCHEMA, body, intents.current()?.clusterId);

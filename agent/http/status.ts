@@ -20,6 +20,7 @@ export interface MemberStatusInput {
   /** The reason why the controller's current intent is not for this volume. */
   readonly foreign?: string;
   readonly disk?: MemberStatus["disk"];
+  readonly rootBlocker?: MemberStatus["rootBlocker"];
   readonly pid: number;
   readonly rssBytes: number;
   readonly supervisorRssBytes?: number;
@@ -73,6 +74,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     waitsForOthers: report.waitsForOthers,
     lagMs: isElectedLeader(member) ? undefined : snapshot.lagMs,
     lagsFor: isElectedLeader(member) ? undefined : snapshot.lagsFor,
+    rootBlocker: input.rootBlocker,
     writesBlocked: report.writesBlocked,
     externalAcknowledgers: snapshot.externalAcknowledgers,
     safetyLevel: AGENT_SAFETY_LEVEL,

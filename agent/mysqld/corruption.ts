@@ -20,6 +20,7 @@ import {
 } from "./corruptionRecord";
 
 export const CORRUPTION_POLL_INTERVAL_MS = 1_000;
+export const CORRUPTION_QUERY_TIMEOUT_MS = 5_000;
 
 /** This is cheaper than scanning the log. */
 const LAST_LOG_WRITE_QUERY = "SHOW GLOBAL STATUS LIKE 'Error_log_latest_write'";

@@ -18,6 +18,7 @@ import {
   openEnumSchema,
   type InferMessage,
 } from "./schema";
+import { ROOT_BLOCKER_SCHEMA } from "./sessions";
 
 export type MysqldState = "initialising" | "down" | "starting" | "running" | "rewinding" | "cloning";
 
@@ -230,6 +231,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   unpublished: maybe(stringSchema),
   /** A complete clause that is set while a connection limit is reached. */
   crowd: maybe(stringSchema),
+  rootBlocker: maybe(ROOT_BLOCKER_SCHEMA),
   mysqld: openEnumSchema<MysqldState>(),
   /** Set while the member receives a clone. Agents up to 0.3.0 omit this. */
   clone: maybe(MEMBER_CLONE_STATUS),

@@ -4,6 +4,7 @@ import type { ClusterStatusChange, Reconciler } from "../../core/run/reconciler"
 import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
 import { findClusterCondition } from "../../core/run/status/facts";
 import { buildMemberConditions } from "./conditions";
+import { buildRootBlockerConditions } from "./rootBlocker";
 import { buildDataSafetyConditions } from "./dataSafety";
 import { buildMysqldExitEvents } from "./mysqldExit";
 import { reconcileMembers } from "./reconcile";
@@ -13,7 +14,11 @@ import { buildMembersStatus } from "./status";
 export const membersReconciler: Reconciler = {
   name: "members",
   reconcile: reconcileMembers,
-  conditions: (facts) => [...buildMemberConditions(facts), ...buildDataSafetyConditions(facts)],
+  conditions: (facts) => [
+    ...buildMemberConditions(facts),
+    ...buildRootBlockerConditions(facts),
+    ...buildDataSafetyConditions(facts),
+  ],
   status: buildMembersStatus,
   events: (change) => [...buildQuorumEvents(change), ...buildMysqldExitEvents(change)],
   // No watch reports the recovery of a voter that briefly missed heartbeats.
