@@ -57,6 +57,8 @@ export function createFencedAgentApi({
     findRemovedFeatures: async () => refused,
     statements: async () => refused,
     example: async () => refused,
+    listSessions: async () => refused,
+    killSessions: async () => refused,
     accounts: () => ({ isComplete: false, users: [], databases: [] }),
     putAccounts: () => refused,
     inspectAccounts: () => Promise.resolve(refused),
