@@ -81,10 +81,12 @@ test("the cluster page's layout does not shift while it loads", async () => {
   expect(await page.evaluate(() => (window as unknown as { moved: number }).moved)).toBeLessThan(0.05);
 });
 
-test("the most expensive queries load on request", async () => {
+test("the sessions and the most expensive queries load on request", async () => {
   session = await openConsoleSession(browser, PHONE);
   const { page } = session;
   await session.navigate(SHOP);
+  await page.getByRole("button", { name: "Load sessions" }).click();
+  await page.getByText("idle in transaction").waitFor();
   await page.getByRole("button", { name: "Load queries" }).click();
   await page.getByText("71% of total time: 12,310 calls, average 98 ms").waitFor();
   expect([

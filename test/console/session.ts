@@ -5,6 +5,7 @@ import { loadAll } from "js-yaml";
 import type { Browser, Page } from "playwright-core";
 import { startConsole } from "../../cli/console/server/app";
 import { AdmissionWarningCollector } from "../../cli/console/server/warnings";
+import { BLOCKED_ALTER } from "../kit/plugin/sampleSessions";
 import { FakeConsoleKubeApi } from "./fakeApi";
 
 /** Shorter than the test timeout, so that a failure names the element that is missing. */
@@ -38,6 +39,7 @@ export async function openConsoleSession(
     warnings,
     only: undefined,
     nowMs: company.nowMs,
+    fetchSessions: async () => BLOCKED_ALTER,
     fetchStatements: async () => company.statements(),
   });
   const context = await browser.newContext({

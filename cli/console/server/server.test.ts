@@ -11,6 +11,7 @@ import type {
   DryRunResponse,
   ConsoleActionRequest,
 } from "../model/actions";
+import { BLOCKED_ALTER } from "../../../test/kit/plugin/sampleSessions";
 import { startConsole } from "./app";
 import type { RunningConsoleServer } from "./server";
 import { AdmissionWarningCollector } from "./warnings";
@@ -84,6 +85,7 @@ beforeAll(async () => {
     warnings,
     only: undefined,
     nowMs: () => Date.parse("2026-11-21T12:00:00Z"),
+    fetchSessions: async () => BLOCKED_ALTER,
     fetchStatements: async () => ({ since: "2026-11-21T11:00:00Z", seconds: 9, statements: STATEMENTS }),
   };
   serving = await startConsole(dependencies, { files: { "index.html": page } });
@@ -247,4 +249,11 @@ test("returns the ten most expensive queries in descending order", async () => {
   const { nowMs, statements } = JSON.parse(text) as TopQueriesResponse;
   expect(nowMs).toBe(Date.parse("2026-11-21T12:00:00Z"));
   expect(statements.map(({ seconds }) => seconds)).toEqual([11, 10, 9, 8, 7, 6, 5, 4, 3, 2]);
+});
+
+test("returns the sessions as the plugin prints them", async () => {
+  const { text } = await get("api/sessions?namespace=retail&name=shop");
+  expect(JSON.parse(text)).toMatchObject({
+    lines: expect.arrayContaining([expect.stringMatching(/^└─ 42 .* ALTER TABLE/)]),
+  });
 });

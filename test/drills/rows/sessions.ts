@@ -1,8 +1,10 @@
 /** Incidents and ordinary load that SQL sessions cause. */
 import type { Connection } from "mysql2/promise";
+import { expect } from "vitest";
 import { writeErrantTransaction } from "../../e2e/errantTransaction";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
+import { BASE_SPEC } from "../drillCluster";
 import { connectToMember, findMember } from "../members";
 
 const LOCK_ROW = "REPLACE INTO stock VALUES (1)";
@@ -37,7 +39,76 @@ async function abandonTransaction(drill: DrillContext): Promise<void> {
   void waiter.query(LOCK_ROW).catch((error: unknown) => drill.log(String(error)));
 }
 
+const MAX_CONNECTIONS = 30;
+
+/** An idle transaction blocks an ALTER, and inserts queue behind it until no connection is left. */
+function defineBlockedAlterDrill(): Drill {
+  let idle: Connection;
+  let sessions: Connection[] = [];
+  let statements: Promise<unknown>[] = [];
+  let finished = 0;
+  const send = (session: Connection, sql: string): void => {
+    const statement = session.query(sql).finally(() => finished++);
+    statement.catch(() => undefined); // The recovery awaits it.
+    sessions.push(session);
+    statements.push(statement);
+  };
+  async function act(drill: DrillContext): Promise<void> {
+    [sessions, statements, finished] = [[], [], 0];
+    idle = await openSession(drill);
+    await idle.query("BEGIN");
+    await idle.query("SELECT * FROM stock WHERE id = 987654321");
+    send(await connectToMember(drill, "primary"), "ALTER TABLE stock ADD note TEXT");
+    await drill.waitUntil("the ALTER to wait", async () =>
+      /└─ .*ALTER/.test(await drill.shell("kubectl porpoise sessions shop")),
+    );
+    const fillConnections = async (): Promise<void> => {
+      for (let id = 1; id <= MAX_CONNECTIONS; id++)
+        send(await connectToMember(drill, "primary"), `INSERT INTO stock (id) VALUES (${id})`);
+    };
+    await expect(fillConnections()).rejects.toMatchObject({ errno: 1203 });
+  }
+  async function recover(drill: DrillContext): Promise<void> {
+    let status = "";
+    await drill.waitUntil("the status to count the whole queue", async () => {
+      status = await drill.shell("kubectl porpoise status shop");
+      return status.includes(`${sessions.length} sessions are queued`);
+    });
+    expect(status).toMatch(
+      new RegExp(`Problems\n.*held by connection ${idle.threadId} .* which is idle`, "s"),
+    );
+    expect(await drill.kubectl("get", "mysql,events", "-o", "yaml")).not.toContain("987654321");
+    expect(finished, "statements that passed the ALTER").toBe(0);
+    const [command] = /kubectl porpoise kill .*/.exec(status) ?? [];
+    expect(await drill.shell(`${command} --yes`)).toContain("Killed 1 session");
+    await Promise.all(statements);
+    await expect(idle.query("COMMIT")).rejects.toThrow();
+    await Promise.all(sessions.map((session) => session.end()));
+    for (const instance of ["shop-0", "shop-1", "shop-2"])
+      await drill.waitUntil(`the queued inserts on ${instance}`, async () => {
+        const count = await drill.shell(
+          `kubectl porpoise sql shop --instance=${instance} -- -Ne 'SELECT COUNT(*) FROM stock'`,
+        );
+        return Number(count) === sessions.length - 1 || count;
+      });
+    await drill.waitUntil(
+      "the problem to clear",
+      async () => !(await drill.shell("kubectl porpoise status shop")).includes("LocksGranted"),
+    );
+  }
+  return {
+    name: "blocked-alter",
+    instances: [3],
+    spec: () => ({ config: { ...BASE_SPEC.config, max_connections: String(MAX_CONNECTIONS) } }),
+    stages: [{ act, alerts: ["PorpoiseLocksHoldUp"] }],
+    // These are true, and can be delivered just before the alert that inhibits them.
+    possibleAlerts: ["PorpoiseConnectionsNearlyUsedUp", "PorpoiseThreadsPileUp"],
+    recover,
+  };
+}
+
 export const SESSION_DRILLS: readonly Drill[] = [
+  defineBlockedAlterDrill(),
   {
     name: "lock-contention",
     instances: [1, 3],
@@ -49,10 +120,10 @@ export const SESSION_DRILLS: readonly Drill[] = [
     instances: [1, 3],
     stages: [{ act: abandonTransaction, alerts: ["PorpoiseLocksHoldUp"] }],
     async recover(drill) {
-      const waits = await drill.runRunbook("PorpoiseLocksHoldUp", "Diagnosis");
-      const [, holder = ""] = /blocking_pid: (\d+)/.exec(waits) ?? [];
+      const tree = await drill.runRunbook("PorpoiseLocksHoldUp", "Diagnosis");
+      const [, holder = ""] = /^(\d+) .*idle in transaction.*\n└─ /m.exec(tree) ?? [];
       await drill.runRunbook("PorpoiseLocksHoldUp", "Remedy", "kill", (command) =>
-        command.replace("42", holder),
+        command.replace("--id=42", `--id=${holder} --yes`),
       );
     },
     isClusterReusable: true,

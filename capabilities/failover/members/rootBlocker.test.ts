@@ -1,0 +1,25 @@
+import { expect, test } from "vitest";
+import type { RootBlocker } from "../../../api/wire/sessions";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+
+test("LocksGranted gives the command while a session blocks others, and the cluster stays ready", async () => {
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  const report = async (rootBlocker: RootBlocker | undefined) => {
+    harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, rootBlocker });
+    await harness.run();
+    return harness.condition("LocksGranted");
+  };
+  expect(await report({ waiting: 8, description: "a row lock", killableId: 41 })).toMatchObject({
+    status: "False",
+    reason: "BlockedBySession",
+    message: expect.stringMatching(
+      /^On shop-0, 8 sessions .* kubectl porpoise kill shop -n \S+ --instance=shop-0 --id=41$/,
+    ),
+  });
+  expect(harness.condition("Ready")?.status).toBe("True");
+  expect((await report({ waiting: 1, description: "a row lock" }))?.message).toContain(
+    "porpoise sessions shop",
+  );
+  expect(await report(undefined)).toBeUndefined();
+});

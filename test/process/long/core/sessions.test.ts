@@ -1,0 +1,157 @@
+/** The agent lists and kills the sessions of a real mysqld, and names the root blocker. */
+import { createConnection, type Connection } from "mysql2/promise";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
+import { POD_ENV } from "../../../../api/wire/paths";
+import {
+  SESSIONS_PATH,
+  type KillRequest,
+  type Session,
+  type SessionList,
+} from "../../../../api/wire/sessions";
+import {
+  connectAsApplication,
+  LoopbackCluster,
+  TEST_MYSQL_ACCOUNTS,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
+
+const MAX_CONNECTIONS = 40;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+const connections: Connection[] = [];
+
+async function open(...statements: readonly string[]): Promise<Connection> {
+  const connection = await connectAsApplication(primary.host, 5_000);
+  connections.push(connection);
+  for (const statement of statements) await connection.query(statement);
+  return connection;
+}
+
+const list = async (): Promise<SessionList> =>
+  JSON.parse((await primary.requestAgent("GET", SESSIONS_PATH)).body) as SessionList;
+const find = async ({ threadId }: Connection): Promise<Session | undefined> =>
+  (await list()).sessions.find(({ id }) => id === threadId);
+
+async function kill(request: Partial<KillRequest>): Promise<unknown> {
+  const { serverStartedAt } = await list();
+  const body = { serverStartedAt, filter: {}, ...request };
+  return JSON.parse((await primary.requestAgent("POST", SESSIONS_PATH, body)).body);
+}
+
+/** Starts a statement, and returns once it waits for a lock. */
+async function block(statement: string, ...before: readonly string[]) {
+  const connection = await open(...before);
+  const outcome = connection.query(statement).then(
+    () => "done",
+    () => "failed",
+  );
+  await waitUntil(`${statement} to wait`, async () => (await find(connection))?.waitsFor !== undefined);
+  return { connection, id: connection.threadId, outcome };
+}
+
+describe.each(["raft", "group"])("topology %s", (topology) => {
+  beforeAll(async () => {
+    const config = { max_connections: String(MAX_CONNECTIONS), admin_port: String(MYSQL_ADMIN_PORT) };
+    const env = { ...RELAXED_FAILOVER_TIMING.env, [POD_ENV.topology]: topology };
+    // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
+    cluster = await LoopbackCluster.start({ net: 0, template: true, members: 1, ...RELAXED_FAILOVER_TIMING, env, config });
+    primary = await cluster.waitForPrimary();
+    await cluster.putIntent({ initialised: true, onlineConfig: { max_connections: config.max_connections } });
+    await waitUntil("the application's account", async () => Boolean(await open()));
+    await open("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES (1, 0), (2, 0)");
+  });
+  afterEach(async () => {
+    await kill({ ids: (await list()).sessions.map(({ id }) => id) });
+    for (const connection of connections.splice(0)) connection.destroy();
+    await waitUntil("the sessions to end", async () => (await list()).sessions.length === 0);
+  });
+  afterAll(() => cluster.close());
+
+  test("names and kills the idle transaction in front of an ALTER while no connection is left", async () => {
+    const idle = await open("BEGIN", "SELECT * FROM t WHERE n = 4711");
+    const alter = await block("ALTER TABLE t ADD note TEXT");
+    const readers = [];
+    while (connections.length < MAX_CONNECTIONS) readers.push(await block("SELECT n FROM t"));
+    await expect(open()).rejects.toMatchObject({ errno: 1203 });
+    await waitUntil("the status", async () => (await primary.status()).rootBlocker !== undefined, 60_000);
+    const status = await primary.status();
+    expect(status.rootBlocker).toEqual({
+      waiting: readers.length + 1,
+      description: expect.stringMatching(
+        /^a metadata lock on table app\.t held by .* since .*, which is idle$/,
+      ),
+      killableId: idle.threadId,
+    });
+    expect((await list()).sessions.slice(0, 3)).toMatchObject([
+      { id: idle.threadId, depth: 0, statement: "SELECT * FROM t WHERE n = 4711" },
+      { id: alter.id, depth: 1, blockedBy: idle.threadId },
+      { depth: 2, blockedBy: alter.id, digest: expect.stringMatching(/^[0-9a-f]{64}$/) },
+    ]);
+    expect(await kill({ ids: [idle.threadId] })).toEqual({ killed: [idle.threadId] });
+    expect(new Set(await Promise.all([alter, ...readers].map(({ outcome }) => outcome)))).toEqual(
+      new Set(["done"]),
+    );
+    await waitUntil(
+      "the status to clear",
+      async () => (await primary.status()).rootBlocker === undefined,
+      60_000,
+    );
+  });
+
+  test("follows row locks through a waiting holder, and reports their root", async () => {
+    const root = await open("BEGIN", "UPDATE t SET n = 1 WHERE id = 1");
+    const middle = await block("UPDATE t SET n = 2 WHERE id = 1", "BEGIN", "UPDATE t SET n = 2 WHERE id = 2");
+    const last = [await block("UPDATE t SET n = 3 WHERE id = 2"), await block("DELETE FROM t WHERE id = 2")];
+    expect((await list()).sessions.map(({ id, blockedBy }) => [id, blockedBy])).toEqual([
+      [root.threadId, undefined],
+      [middle.id, root.threadId],
+      ...last.map(({ id }) => [id, middle.id]),
+    ]);
+    await waitUntil(
+      "the status",
+      async () => (await primary.status()).rootBlocker?.killableId === root.threadId,
+      40_000,
+    );
+  });
+
+  test.each([
+    ["LOCK TABLES t READ", "UPDATE t SET n = 5"],
+    ["LOCK TABLES t WRITE", "SELECT * FROM t"],
+    ["DO GET_LOCK('name', 0)", "DO GET_LOCK('name', 60)"],
+  ])("finds the holder of %s", async (lock, statement) => {
+    const holder = await open(lock);
+    const { connection } = await block(statement);
+    expect(await find(connection)).toMatchObject({ blockedBy: holder.threadId, depth: 1 });
+  });
+
+  test("spares sessions that were not previewed, no longer match, are Porpoise's or predate a restart", async () => {
+    const [previewed, other] = [await open(), await open()];
+    const ids = [previewed.threadId];
+    const own = await primary.sql("SELECT id FROM performance_schema.processlist WHERE user <> 'app'");
+    expect(await kill({ ids: own.map(({ id }) => Number(id)) })).toEqual({ killed: [] });
+    expect(await kill({ ids, filter: { minAgeSeconds: 0 } })).toEqual({ killed: [] });
+    expect(await kill({ ids, serverStartedAt: 1 })).toEqual({ reason: expect.stringContaining("restarted") });
+    expect(await kill({ ids, filter: { account: "app" } })).toEqual({ killed: ids });
+    await other.ping();
+  });
+
+  test("works when even the connection that MySQL reserves for administrators is in use", async () => {
+    const victim = await open();
+    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+    const connect = () =>
+      createConnection({ socketPath: `${primary.directory}/run/mysqld.sock`, user, password });
+    const admin = await connect();
+    connections.push(admin);
+    // The agent closes its session for diagnostics when it is idle.
+    const [rows] = await admin.query(`SELECT processlist_id id FROM performance_schema.threads
+      JOIN performance_schema.events_statements_history USING (thread_id) WHERE sql_text LIKE 'SELECT * FROM (%contended%'`);
+    for (const { id } of rows as { id: number }[]) await admin.query(`KILL ${id}`).catch(() => undefined);
+    await admin.query("SET GLOBAL max_connections = 1");
+    await expect(connect()).rejects.toMatchObject({ errno: 1040 });
+    expect(await kill({ ids: [victim.threadId] })).toEqual({ killed: [victim.threadId] });
+    await admin.query("SET GLOBAL max_connections = 72");
+  });
+});
