@@ -57,7 +57,14 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
     const config = { max_connections: String(MAX_CONNECTIONS), admin_port: String(MYSQL_ADMIN_PORT) };
     const env = { ...RELAXED_FAILOVER_TIMING.env, [POD_ENV.topology]: topology };
     // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
-    cluster = await LoopbackCluster.start({ net: 0, template: true, members: 1, ...RELAXED_FAILOVER_TIMING, env, config });
+    cluster = await LoopbackCluster.start({
+      net: 0,
+      template: true,
+      members: 1,
+      ...RELAXED_FAILOVER_TIMING,
+      env,
+      config,
+    });
     primary = await cluster.waitForPrimary();
     await cluster.putIntent({ initialised: true, onlineConfig: { max_connections: config.max_connections } });
     await waitUntil("the application's account", async () => Boolean(await open()));
