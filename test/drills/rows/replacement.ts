@@ -2,15 +2,18 @@
 import { expect } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
-import { disconnectNode, listPodProcesses, reconnectNode } from "../../../sandbox/faults";
+import { disconnectNode, listPodProcesses, matchesProcessName, reconnectNode } from "../../../sandbox/faults";
 import { isProcessAlive, readProcessStartTime } from "../../../sandbox/processes";
+import { readApplicationCredentials } from "../../kit/clients/access";
 import { findLongestWriteGap } from "../../kit/clients/outage";
 import { readCluster, readInstancePods } from "../../kit/cluster/read";
+import { buildVictimScanSql } from "../../kit/corruptPage";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
 import { BASE_SPEC } from "../drillCluster";
-import { placePrimary } from "../members";
+import { connectToMember, placePrimary } from "../members";
 import { buildNodePoolSpec, provideNodePool, removeNodePools } from "../nodePool";
+import { damageReplica } from "./corruptPage";
 
 /** Set by the first stage. The drill runs alone. */
 let lost: { readonly instance: string; readonly node: string; readonly isAgentAlive: () => boolean };
@@ -61,7 +64,7 @@ async function retainVolume(drill: DrillContext, instance: string): Promise<void
 async function losePrimaryNode(drill: DrillContext): Promise<void> {
   const { primary: instance, node } = await placePrimary(drill);
   const processes = await listPodProcesses(`${drill.namespace}/${resourceNames.pod(instance)}`);
-  const { pid = 0 } = processes.find(({ cmdline }) => cmdline.join(" ").includes("agent")) ?? {};
+  const { pid = 0 } = processes.find((one) => matchesProcessName(one, "agent")) ?? {};
   const startTime = readProcessStartTime(pid);
   lost = { instance, node, isAgentAlive: () => isProcessAlive(pid, startTime) };
   await retainVolume(drill, instance);
@@ -96,6 +99,17 @@ function returnOldNode(drill: DrillContext): Promise<void> {
   });
 }
 
+async function corruptReplica(drill: DrillContext): Promise<void> {
+  const table = `${(await readApplicationCredentials(drill.cluster)).database}.victim`;
+  const { instance } = await damageReplica(drill, table);
+  const scan = async () => (await connectToMember(drill, "replica")).query(buildVictimScanSql(table));
+  await expectUndisturbedWrites(drill, async () => {
+    drill.log(`the scan ended with ${await scan().then(() => "success", String)}`);
+    await waitForReplacement(drill, instance);
+  });
+  expect((await scan())[0]).toEqual([{ bytes: "900000" }]);
+}
+
 export const REPLACEMENT_DRILLS: readonly Drill[] = [
   {
     name: "node-never-returns",
@@ -112,5 +126,15 @@ export const REPLACEMENT_DRILLS: readonly Drill[] = [
     possibleAlerts: ["PorpoiseWritesMissTheirGoal"],
     recover: returnOldNode,
     takesNodeDown: true,
+  },
+  {
+    name: "corrupt-replica-replaced",
+    instances: [3],
+    spec: () => ({
+      config: { ...BASE_SPEC.config, innodb_buffer_pool_load_at_startup: "OFF" },
+      failover: { ...BASE_SPEC.failover, replaceAfter: "1h" },
+    }),
+    stages: [{ act: corruptReplica, alerts: [] }],
+    possibleAlerts: ["PorpoiseDataCorrupt", "PorpoiseMemberDown", "PorpoiseNoSpareVoter"],
   },
 ];
