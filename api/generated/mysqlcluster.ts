@@ -117,6 +117,8 @@ export interface MySQLClusterSpecFailover {
   readonly durability?: "process" | "disk";
   /** What to do with a replica that has errant transactions. quarantine keeps it out of service until an administrator acts. rebuild clones it from another instance, provided that the errant transactions can be saved in /data/discarded and two other instances hold the data. Default: "quarantine". */
   readonly onDivergence?: "quarantine" | "rebuild";
+  /** Enables automatic replacement. A member gets a new volume and pod once its node has been lost for this time, or as soon as its data is corrupt. Its old volume is deleted. By default, members are replaced only on request. */
+  readonly replaceAfter?: string;
   /** Makes each commit wait for an acknowledgement from outside the primary's zone, so that losing a zone loses no commit. While no other zone is available, preferred allows writes and required blocks them. */
   readonly zones?: "preferred" | "required";
   /** With topology async: how long to wait for a failed primary to return with its latest commits before failing over. Default: "0s". */
@@ -1080,8 +1082,10 @@ export interface MySQLClusterSpecProxyPod {
 export interface MySQLClusterSpecProxy {
   /** Proxy to deploy. haproxy routes connections and uses the fewest resources. router adds MySQL Router to HAProxy, for read/write splitting on a separate port. proxysql pools many client connections onto a few MySQL connections. Default: "none". */
   readonly type?: "none" | "haproxy" | "router" | "proxysql";
-  /** Number of proxy pods. Default: 2. */
+  /** Number of proxy pods. Not used with placement perNode. Default: 2. */
   readonly instances?: number;
+  /** Where the proxies run. shared runs a Deployment whose pods serve all clients. perNode (haproxy only) runs a DaemonSet and routes each client to the proxy on its own node, so that clients without timeouts do not hang when another node is lost. Defaults to shared. */
+  readonly placement?: "shared" | "perNode";
   /** Lines appended to the proxy's configuration file. */
   readonly config?: string;
   /** HAProxy's health check of the instances that serve reads. The primary is reported by the agents and does not depend on this check. */
@@ -1997,12 +2001,24 @@ export interface MySQLClusterStatusMembersItemDisk {
   readonly total?: string;
 }
 
+/** The client that probably caused an OOM kill. Absent if no session stood out. */
+export interface MySQLClusterStatusMembersItemLastEndSuspect {
+  /** User name of the account. */
+  readonly account?: string;
+  /** Digest of the running statement. Absent if the session was idle. */
+  readonly digest?: string;
+  /** Start of the statement, without its literal values. */
+  readonly statement?: string;
+}
+
 /** The last unexpected exit of mysqld. */
 export interface MySQLClusterStatusMembersItemLastEnd {
   /** Time at which the exit occurred or was detected. */
   readonly at?: string;
   /** OutOfMemory after an OOM kill. Otherwise absent. */
   readonly reason?: string;
+  /** The client that probably caused an OOM kill. Absent if no session stood out. */
+  readonly suspect?: MySQLClusterStatusMembersItemLastEndSuspect;
   /** How mysqld exited: by a signal, with an exit code, or together with its container. */
   readonly how?: string;
   /** The last errors that MySQL logged before the exit. */
@@ -2040,6 +2056,15 @@ export interface MySQLClusterStatusMembersItem {
   readonly volumeDeleted?: boolean;
   /** Pod template revision that the member runs. */
   readonly revision?: string;
+}
+
+export interface MySQLClusterStatusReplacementsItem {
+  /** Name of the instance, such as shop-0. */
+  readonly name: string;
+  /** Waiting, Removing or Rebuilding. Any other value is the reason why the member is not replaced. */
+  readonly reason: string;
+  /** The progress, or the cause and the action to take. */
+  readonly message: string;
 }
 
 export interface MySQLClusterStatusVolumesItem {
@@ -2101,6 +2126,8 @@ export interface MySQLClusterStatusProxy {
   readonly instances?: number;
   /** Number of ready proxy pods. */
   readonly ready?: number;
+  /** How the Service <cluster>-proxy chooses a proxy. Cluster means that clients may reach a proxy on any node. Reported only with placement perNode. */
+  readonly routing?: "PreferSameNode" | "Local" | "Cluster";
 }
 
 /** Names of the Secrets with credentials and certificates. */
@@ -2111,6 +2138,19 @@ export interface MySQLClusterStatusSecrets {
   readonly root?: string;
   /** Secret with the CA certificate that clients should trust. */
   readonly ca?: string;
+}
+
+export interface MySQLClusterStatusSlowDisksItem {
+  /** The primary whose disk was slow. */
+  readonly instance: string;
+  /** Time at which the attempt began. */
+  readonly at: string;
+  /** The term of that primary. */
+  readonly term: number;
+  /** Reads and writes that the slow disk completed. */
+  readonly operationsPerSecond: number;
+  /** Bytes that the slow disk transferred. */
+  readonly bytesPerSecond: number;
 }
 
 /** The most recent failover or switchover. */
@@ -2297,6 +2337,8 @@ export interface MySQLClusterStatus {
   readonly quorum?: MySQLClusterStatusQuorum;
   /** State of each member, as reported by its agent. */
   readonly members?: readonly MySQLClusterStatusMembersItem[];
+  /** The unresponsive or corrupt members that spec.failover.replaceAfter applies to. */
+  readonly replacements?: readonly MySQLClusterStatusReplacementsItem[];
   /** Desired and actual size of each instance volume. */
   readonly volumes?: readonly MySQLClusterStatusVolumesItem[];
   /** Progress of the rolling update. */
@@ -2313,6 +2355,8 @@ export interface MySQLClusterStatus {
   readonly secrets?: MySQLClusterStatusSecrets;
   /** Time at which the controller first saw that the cluster has no primary. Absent while it has one. */
   readonly unavailableSince?: string;
+  /** The latest automatic switchover away from each instance whose disk was slow, newest first. */
+  readonly slowDisks?: readonly MySQLClusterStatusSlowDisksItem[];
   /** The most recent failover or switchover. */
   readonly lastFailover?: MySQLClusterStatusLastFailover;
   /** The most recent switchover whose write downtime was measured. Plans use it as their estimate. */

@@ -16,7 +16,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="PorpoiseNobodyWrites"
     target_matchers:
-      - alertname=~"PorpoiseCommitsWait|PorpoiseVolumeNearlyFull|PorpoiseClusterStalled|PorpoiseNoMetrics|PorpoiseNoSpareVoter|PorpoiseMemberDown|PorpoiseReplicaBehind|PorpoiseReplicationStopped|PorpoiseReplicaClusterStalled|PorpoiseArchiveBehind|PorpoiseBackupFailed|PorpoiseWritesMissTheirGoal"
+      - alertname=~"PorpoiseCommitsWait|PorpoiseVolumeNearlyFull|PorpoisePrimaryUnreachable|PorpoiseDataCorrupt|PorpoiseCommitsSlow|PorpoiseClusterStalled|PorpoiseNoMetrics|PorpoiseNoSpareVoter|PorpoiseMemberDown|PorpoiseReplicaBehind|PorpoiseReplicationStopped|PorpoiseReplicaClusterStalled|PorpoiseArchiveBehind|PorpoiseBackupFailed|PorpoiseWritesMissTheirGoal"
     equal:
       - namespace
       - cluster
@@ -24,11 +24,54 @@ inhibit_rules:
   - source_matchers:
       - alertname="PorpoiseCommitsWait"
     target_matchers:
-      - alertname=~"PorpoiseVolumeNearlyFull|PorpoiseClusterStalled|PorpoiseLocksHoldUp|PorpoiseConnectionsNearlyUsedUp|PorpoiseReplicaBehind"
+      - alertname=~"PorpoiseVolumeNearlyFull|PorpoiseClusterStalled|PorpoiseCommitsSlow|PorpoiseLocksHoldUp|PorpoiseThreadsPileUp|PorpoiseConnectionsNearlyUsedUp|PorpoiseReplicaBehind"
     equal:
       - namespace
       - cluster
       - mysql_cluster
+  - source_matchers:
+      - alertname="PorpoisePrimaryUnreachable"
+    target_matchers:
+      - alertname=~"PorpoiseMemberDown"
+    equal:
+      - namespace
+      - cluster
+      - mysql_cluster
+  - source_matchers:
+      - alertname="PorpoiseDataCorrupt"
+    target_matchers:
+      - alertname=~"PorpoiseMemberDown|PorpoiseMemberRestarting|PorpoiseReplicationStopped|PorpoiseReplicaBehind"
+    equal:
+      - namespace
+      - cluster
+      - mysql_cluster
+      - instance
+  - source_matchers:
+      - alertname="PorpoiseCommitsSlow"
+    target_matchers:
+      - alertname=~"PorpoiseThreadsPileUp"
+    equal:
+      - namespace
+      - cluster
+      - mysql_cluster
+  - source_matchers:
+      - alertname="PorpoiseLocksHoldUp"
+    target_matchers:
+      - alertname=~"PorpoiseThreadsPileUp|PorpoiseConnectionsNearlyUsedUp"
+    equal:
+      - namespace
+      - cluster
+      - mysql_cluster
+      - instance
+  - source_matchers:
+      - alertname="PorpoiseThreadsPileUp"
+    target_matchers:
+      - alertname=~"PorpoiseConnectionsNearlyUsedUp"
+    equal:
+      - namespace
+      - cluster
+      - mysql_cluster
+      - instance
   - source_matchers:
       - alertname="PorpoiseBackupFailed"
     target_matchers:

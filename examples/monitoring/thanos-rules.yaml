@@ -289,9 +289,69 @@ groups:
           severity: warning
         annotations:
           summary: Statements on member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.mysql_cluster }} have been waiting for locks for up to {{ $value | humanizeDuration }}.
-          description: Query sys.innodb_lock_waits and sys.schema_table_lock_waits to find the blocking session.
+          description: Run kubectl porpoise sessions to find the blocking session.
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoiselocksholdup
+      - alert: PorpoisePrimaryUnreachable
+        expr: (max by (namespace, cluster, mysql_cluster) (porpoise_cluster_trouble{condition="PrimaryReachable",reason="ServiceUnreachable"})) unless on (namespace, cluster, mysql_cluster) min_over_time(porpoise_cluster_active[3m]) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The primary of MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} is running, but cannot be reached through its Service.
+          description: The cluster's PrimaryReachable condition gives the error. Check NetworkPolicies, firewalls and kube-proxy.
+          page: docs/troubleshooting.md#clients-cannot-reach-the-primary
+          runbook_url: docs/runbooks.md#porpoiseprimaryunreachable
+      - alert: PorpoiseDataCorrupt
+        expr: max by (namespace, cluster, mysql_cluster, instance) (porpoise_data_corrupt) == 1
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: Member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.mysql_cluster }} has a corrupt InnoDB page.
+          description: The cluster's StorageHealthy condition names the table and the remedy.
+          page: docs/storage.md#corrupt-pages
+          runbook_url: docs/runbooks.md#porpoisedatacorrupt
+      - alert: PorpoiseCommitsSlow
+        expr: max by (namespace, cluster, mysql_cluster) ((quantile_over_time(0.5, porpoise_commit_latency_seconds[2m]) > 0.25 or 0 * (porpoise_write_probe_failing == 1)) and porpoise_primary == 1)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Test commits on the primary of MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} {{ if gt $value 0.0 }}take {{ $value | humanizeDuration }}{{ else }}fail{{ end }}.
+          description: Check the cluster's DiskResponsive condition. If the primary's disk is fast, check the replicas' disks and the network.
+          page: docs/failover.md#slow-disks
+          runbook_url: docs/runbooks.md#porpoisecommitsslow
+      - alert: PorpoiseThreadsPileUp
+        expr: max by (namespace, cluster, mysql_cluster, instance) (avg_over_time(mysql_global_status_threads_running[2m]) > clamp(mysql_global_variables_max_connections / 4, 32, 200))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.mysql_cluster }} is running {{ $value | humanize }} statements at once.
+          description: Run kubectl porpoise sessions to see which statements are piling up.
+          page: docs/kubectl.md#sessions
+          runbook_url: docs/runbooks.md#porpoisethreadspileup
+      - alert: PorpoiseUndoHistoryLong
+        expr: max by (namespace, cluster, mysql_cluster, instance) (mysql_info_schema_innodb_metrics_transaction_trx_rseg_history_len) > 100000
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.mysql_cluster }} has not purged the undo logs of {{ $value | humanize }} transactions.
+          description: Find the oldest transaction in information_schema.innodb_trx, and end it.
+          page: docs/runbooks.md#porpoiseundohistorylong
+          runbook_url: docs/runbooks.md#porpoiseundohistorylong
+      - alert: PorpoiseAutoIncrementNearlyUsedUp
+        expr: max by (namespace, cluster, mysql_cluster, schema, table, column) (last_over_time(porpoise_auto_increment_used_ratio[5m])) > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The AUTO_INCREMENT column {{ $labels.schema }}.{{ $labels.table }}.{{ $labels.column }} in MySQL cluster {{ $labels.namespace }}/{{ $labels.mysql_cluster }} has used {{ $value | humanizePercentage }} of its range.
+          description: Change the column to a larger integer type. Inserts fail when the range is used up.
+          page: docs/schema-changes.md#changing-a-large-table
+          runbook_url: docs/runbooks.md#porpoiseautoincrementnearlyusedup
       - alert: PorpoiseManyFailovers
         expr: sum by (namespace, cluster, mysql_cluster) (increase(porpoise_elections_total{result="won"}[1h])) > 4 unless count by (namespace, cluster, mysql_cluster) (porpoise_agent_up) == 1
         for: 0m
