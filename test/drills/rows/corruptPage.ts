@@ -14,7 +14,7 @@ const readPrimary = async ({ cluster }: DrillContext): Promise<string | undefine
   (await readCluster(cluster))?.status?.primary;
 
 /** Returns the instance, which is a ready replica again and has not read the page. */
-async function damageReplica(drill: DrillContext, table: string): Promise<InstancePodSnapshot> {
+export async function damageReplica(drill: DrillContext, table: string): Promise<InstancePodSnapshot> {
   const writer = await connectToMember(drill, "primary");
   for (const statement of buildVictimTableSql(table)) await writer.query(statement);
   const victim = await findMember(drill, "replica");
