@@ -29,7 +29,7 @@ const LARGEST_SESSIONS_QUERY = `SELECT t.account, t.bytes, s.DIGEST digest, LEFT
     ON s.THREAD_ID = t.id AND s.END_EVENT_ID IS NULL AND s.NESTING_EVENT_LEVEL = 0
   ORDER BY t.bytes DESC`;
 const BUFFER_POOL_QUERY = "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_bytes_data'";
-/** By default, `connection_memory_limit` ignores JSON values. Without a limit, this has no effect. */
+/** By default, `connection_memory_limit` ignores JSON values. The statement is not replicated. */
 const COUNT_JSON_SQL =
   "UPDATE performance_schema.setup_instruments SET FLAGS = 'controlled' WHERE NAME = 'memory/sql/JSON'";
 const QUERY_TIMEOUT_MS = 2_000;
@@ -142,8 +142,9 @@ async function queryMemorySample(
   server: MysqldServer,
   isFirst: boolean,
 ): ReturnType<MemoryWatcherPorts["querySample"]> {
+  // FLUSH TABLES WITH READ LOCK blocks this statement, so it must not hold up the observer's session.
+  if (isFirst) await server.session("about").query(COUNT_JSON_SQL, QUERY_TIMEOUT_MS);
   const session = server.session("observe");
-  if (isFirst) await session.query(COUNT_JSON_SQL, QUERY_TIMEOUT_MS);
   const [rows = [], pool] = await session.batch(
     [LARGEST_SESSIONS_QUERY, BUFFER_POOL_QUERY],
     QUERY_TIMEOUT_MS,

@@ -1,11 +1,24 @@
 /** The `connection_memory_limit` that Porpoise recommends after an OOM kill. It never sets one itself. */
+import { formatMysqlSize, parseMysqlSize } from "../kinds/quantity";
+import type { MyCnfOptions } from "./effectiveOptions";
 
 const MIB = 2 ** 20;
 /** MySQL counts only a small part of what JSON values use (docs/adr/0087). */
 const SAFETY_RATIO = 32;
-/** The smallest value that MySQL accepts. */
-const MIN_LIMIT_BYTES = 2 * MIB;
+const MIN_LIMIT_BYTES = 4 * MIB;
+const DEFAULT_TMP_TABLE_BYTES = 16 * MIB;
 
-/** Returns a share of the memory outside the buffer pool, in bytes. */
-export const recommendConnectionMemoryLimit = (memoryBytes: number, bufferPoolBytes: number): number =>
-  Math.max(MIN_LIMIT_BYTES, Math.floor((memoryBytes - bufferPoolBytes) / SAFETY_RATIO / MIB) * MIB);
+/** Returns the options to change, given the effective ones. Returns none if the limit is already that low. */
+export function recommendMemoryOptions(memoryBytes: number, options: MyCnfOptions): MyCnfOptions {
+  const readSize = (name: string): number | undefined => parseMysqlSize(options[name] ?? "");
+  const spareBytes = memoryBytes - (readSize("innodb_buffer_pool_size") ?? 0);
+  const limitBytes = Math.max(MIN_LIMIT_BYTES, spareBytes / SAFETY_RATIO);
+  if ((readSize("connection_memory_limit") ?? Infinity) <= limitBytes) return {};
+  // Otherwise an ordinary GROUP BY reaches the limit before its temporary table moves to disk.
+  const tableBytes = limitBytes / 4;
+  const isTableTooLarge = (readSize("tmp_table_size") ?? DEFAULT_TMP_TABLE_BYTES) > tableBytes;
+  return {
+    connection_memory_limit: formatMysqlSize(limitBytes),
+    ...(isTableTooLarge && { tmp_table_size: formatMysqlSize(tableBytes) }),
+  };
+}

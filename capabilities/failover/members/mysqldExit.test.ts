@@ -28,13 +28,15 @@ test.each([
   ["the whole container", { suspect }, { oomKill: { at } }],
 ])("after an OOM kill of %s, the event names the statement and recommends a limit", (_, exit, pod) => {
   expect(reportExit(exit, pod).message).toBe(
-    "mysqld on shop-0 ran out of memory and was killed by the kernel (OOM kill). The likely cause is a statement of the account app with the digest 0a1b (SELECT JSON_ARRAYAGG ( `v` ) FROM `o`). To make MySQL disconnect such a session instead, set spec.config.connection_memory_limit to 16M. If it needs the memory, raise spec.resources.limits.memory.",
+    "mysqld on shop-0 ran out of memory and was killed by the kernel (OOM kill). The likely cause is a statement of the account app with the digest 0a1b (SELECT JSON_ARRAYAGG ( `v` ) FROM `o`). To make MySQL disconnect such a session instead, add {connection_memory_limit: 16M, tmp_table_size: 4M} to spec.config. If it needs the memory, raise spec.resources.limits.memory.",
   );
 });
 
 test.each([
   ["an idle session", { suspect: { account: "app" } }, {}, "a session of the account app. To make"],
-  ["a limit that is too high", {}, { connection_memory_limit: "1G" }, "connection_memory_limit to 16M"],
+  ["a limit that is too high", {}, { connection_memory_limit: "1G" }, "{connection_memory_limit: 16M,"],
+  ["small temporary tables", {}, { tmp_table_size: "2M" }, "{connection_memory_limit: 16M}"],
+  ["a huge buffer pool", {}, { innodb_buffer_pool_size: "1G" }, "limit: 4M, tmp_table_size: 1M}"],
   ["a limit that did not help", {}, { connection_memory_limit: "16M" }, "did not stop it"],
   ["no suspect", { suspect: undefined }, {}, "(OOM kill). Raise spec.resources.limits.memory"],
 ])("the event for an OOM kill accounts for %s", (...[, exit, options, expected]) => {

@@ -1,7 +1,6 @@
 /** Reports unexpected exits of mysqld, from what its agent and Kubernetes know about them. */
 import type { ClusterEvent } from "../../../api/kinds/events";
-import { formatMysqlSize, parseMysqlSize } from "../../../api/kinds/quantity";
-import { recommendConnectionMemoryLimit } from "../../../api/plan/connectionMemoryLimit";
+import { recommendMemoryOptions } from "../../../api/plan/connectionMemoryLimit";
 import { OUT_OF_MEMORY_EXIT } from "../../../api/wire/startFailure";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterStatusChange } from "../../core/run/reconciler";
@@ -85,12 +84,12 @@ function explainOomKill({ suspect }: NonNullable<LastExit>, instance: ObservedIn
 
 function adviseConnectionMemoryLimit(instance: ObservedInstance | undefined): string | undefined {
   const memoryBytes = instance?.pod?.memoryBytes;
-  const options = instance?.target?.options ?? {};
-  const poolBytes = parseMysqlSize(options["innodb_buffer_pool_size"] ?? "");
-  if (memoryBytes === undefined || poolBytes === undefined) return undefined;
-  const limitBytes = recommendConnectionMemoryLimit(memoryBytes, poolBytes);
-  const currentBytes = parseMysqlSize(options["connection_memory_limit"] ?? "") ?? Infinity;
-  return currentBytes <= limitBytes
+  const options = instance?.target?.options;
+  if (memoryBytes === undefined || options === undefined) return undefined;
+  const changes = Object.entries(recommendMemoryOptions(memoryBytes, options)).map(
+    ([name, value]) => `${name}: ${value}`,
+  );
+  return changes.length === 0
     ? `connection_memory_limit did not stop it: the limit applies only to new connections, and MySQL does not count all memory. ${MEMORY_REMEDY}`
-    : `To make MySQL disconnect such a session instead, set spec.config.connection_memory_limit to ${formatMysqlSize(limitBytes)}. If it needs the memory, raise spec.resources.limits.memory.`;
+    : `To make MySQL disconnect such a session instead, add {${changes.join(", ")}} to spec.config. If it needs the memory, raise spec.resources.limits.memory.`;
 }

@@ -1,6 +1,7 @@
 /** Incidents in which MySQL runs out of memory or disk space. */
 import type { Connection } from "mysql2/promise";
 import { expect } from "vitest";
+import { parse } from "yaml";
 import { resourceNames } from "../../../api/kinds/names";
 import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/csi";
 import { fillVolume } from "../../../sandbox/faults";
@@ -60,8 +61,8 @@ async function retryMemoryHungryQuery(drill: DrillContext): Promise<void> {
   await crashUntilAlerted(drill, () => runMemoryHungryQuery(connectToMember(drill, "replica")));
 }
 
-/** Checks the events and the status, and returns the limit that the events recommend. */
-async function checkNamedQuery(drill: DrillContext): Promise<string | undefined> {
+/** Checks the events and the status, and returns the options that the events recommend. */
+async function checkNamedQuery(drill: DrillContext): Promise<unknown> {
   const connection = await connectToMember(drill, "primary");
   const [rows] = await connection.query("SELECT STATEMENT_DIGEST(?) digest", [MEMORY_HUNGRY_QUERY]);
   const [{ digest }] = rows as [{ digest: string }];
@@ -74,7 +75,7 @@ async function checkNamedQuery(drill: DrillContext): Promise<string | undefined>
     expect(message).toContain(`the account ${account} with the digest ${digest}`);
   const members = (await readCluster(drill.cluster))?.status?.members ?? [];
   expect(members.map(({ lastEnd }) => lastEnd?.suspect?.digest)).toContain(digest);
-  return /connection_memory_limit to (\w+)/.exec(accusations[0]?.message ?? "")?.[1];
+  return parse(/add (\{.*\}) to spec\.config/.exec(accusations[0]?.message ?? "")?.[1] ?? "");
 }
 
 async function applyRecommendedLimit(drill: DrillContext): Promise<void> {
@@ -83,10 +84,10 @@ async function applyRecommendedLimit(drill: DrillContext): Promise<void> {
     return Promise.all(pods.map(async ({ ip = "" }) => (await readMemberStatus(ip, 20_000))?.pid?.mysqld));
   };
   await drill.waitUntilHealthy();
-  const limit = await checkNamedQuery(drill);
+  const config = await checkNamedQuery(drill);
   const pids = await readPids();
   expect(pids).not.toContain(undefined);
-  await drill.patchSpec({ config: { connection_memory_limit: limit } });
+  await drill.patchSpec({ config });
   await drill.waitUntilHealthy();
   await drill.kubectl("wait", "mysql/shop", "--for=condition=ConfigApplied", "--timeout=120s");
   for (let retry = 0; retry < 4; retry++)

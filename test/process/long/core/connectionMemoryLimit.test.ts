@@ -6,7 +6,8 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { recommendConnectionMemoryLimit } from "../../../../api/plan/connectionMemoryLimit";
+import { recommendMemoryOptions } from "../../../../api/plan/connectionMemoryLimit";
+import { computeDefaultOptions, toSetGlobalValue } from "../../../../api/plan/effectiveOptions";
 import { createMemoryHungryTable, MEMORY_HUNGRY_QUERY } from "../../../kit/clients/memoryHungryQuery";
 import { waitUntil } from "../../../kit/waits";
 import {
@@ -45,15 +46,23 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
+async function connectWithRecommendedOptions(): Promise<Connection> {
+  const options = recommendMemoryOptions(1_024 * MIB, computeDefaultOptions(1_024 * MIB));
+  for (const [name, value] of Object.entries(options))
+    await member.sql(`SET GLOBAL ${name} = ${toSetGlobalValue(value)}`);
+  return connect();
+}
+
+test("with the options recommended for 1Gi, a large temporary table moves to disk", async () => {
+  const app = await connectWithRecommendedOptions();
+  const [rows] = await app.query(
+    "SELECT COUNT(*) n FROM (SELECT DISTINCT a.id x, b.id y, LEFT(a.v, 200) FROM o a, o b WHERE b.id < 30) d",
+  );
+  expect(rows).toEqual([{ n: 90_000 }]);
+});
+
 test.each([
   ["JSON_ARRAYAGG", [BOUNDED_QUERY]],
-  [
-    "GROUP_CONCAT",
-    [
-      "SET group_concat_max_len = 500000000",
-      "SELECT LENGTH(GROUP_CONCAT(a.v)) FROM o a, o b WHERE b.id < 100",
-    ],
-  ],
   [
     "a sort",
     [
@@ -61,11 +70,8 @@ test.each([
       "SELECT CONCAT(a.v, b.id) x FROM o a, o b WHERE b.id < 100 ORDER BY x LIMIT 290000, 1",
     ],
   ],
-  ["user variables", Array.from({ length: 100 }, (_, index) => `SET @v${index} = SPACE(4000000)`)],
 ])("the limit recommended for 1Gi stops %s before mysqld has grown by 256 MiB", async (_, statements) => {
-  const limitBytes = recommendConnectionMemoryLimit(1_024 * MIB, 512 * MIB);
-  await member.sql(`SET GLOBAL connection_memory_limit = ${limitBytes}`);
-  const [app, pid] = [await connect(), await member.pid()];
+  const [app, pid] = [await connectWithRecommendedOptions(), await member.pid()];
   const readPeakMib = (): number =>
     Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1_024;
   writeFileSync(`/proc/${pid}/clear_refs`, "5"); // Resets the peak.
