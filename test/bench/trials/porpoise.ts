@@ -42,6 +42,7 @@ import type { InjectedFault } from "../../kit/faults/names";
 const REF: ClusterRef = { namespace: "bench-porpoise", name: "shop" };
 const INSTANCES = 3;
 const READY_TIMEOUT_MS = 180_000;
+const POD_LIST_MAX_AGE_MS = 5_000;
 
 /** With more replication lag, the next promotion would have to apply the previous trial's backlog. */
 const MAX_LAG_MS = 1_000;
