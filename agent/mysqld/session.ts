@@ -215,7 +215,7 @@ export function isStatementRejected(error: unknown): boolean {
 export const ER_ACCESS_DENIED = 1045;
 /** Applies to row locks, table locks and the global read lock. */
 export const ER_LOCK_WAIT_TIMEOUT = 1205;
-const ER_NO_SUCH_THREAD = 1094;
+export const ER_NO_SUCH_THREAD = 1094;
 
 /** Kills another connection through `run`. A connection that has already closed is not an error. */
 export async function killMysqlConnection(run: (sql: string) => Promise<unknown>, id: number): Promise<void> {

@@ -6,11 +6,13 @@ import {
   type SessionList,
 } from "../../api/wire/sessions";
 import { EVENTUAL_CONSISTENCY_SQL } from "../groupReplication/sql";
-import { getMysqlErrorNumber, killMysqlConnection } from "../mysqld/session";
+import { ER_NO_SUCH_THREAD, getMysqlErrorNumber, killMysqlConnection } from "../mysqld/session";
 import type { MysqldDiagnosticsPort, SqlBatchRunner } from "../replication/control";
 import { readSessions, type RunStatements } from "./list";
 
 const QUERY_TIMEOUT_MS = 10_000;
+/** One round trip for each of thousands of sessions would take too long on an overloaded server. */
+const KILL_BATCH_SIZE = 100;
 const ER_CON_COUNT_ERROR = 1040;
 
 export type SessionSource = Pick<
@@ -37,7 +39,8 @@ export class SessionManager {
       .filter((one) => previewed.has(one.id) && !one.isProtected && matchesSessionFilter(one, filter))
       .map(({ id }) => id);
     // Waiters go first. Otherwise their statements would run as soon as their blocker had gone.
-    for (const id of [...killed].reverse()) await killMysqlConnection((sql) => run([sql]), id);
+    const remaining = [...killed].reverse();
+    while (remaining.length > 0) await killBatch(run, remaining.splice(0, KILL_BATCH_SIZE));
     return { killed };
   }
 
@@ -61,5 +64,15 @@ export class SessionManager {
       },
     );
     return (statements) => session.runBatch(statements, QUERY_TIMEOUT_MS);
+  }
+}
+
+/** A session that has just ended stops the batch, which is then repeated one session at a time. */
+async function killBatch(run: RunStatements, ids: readonly number[]): Promise<void> {
+  try {
+    await run(ids.map((id) => `KILL CONNECTION ${id}`));
+  } catch (error) {
+    if (getMysqlErrorNumber(error) !== ER_NO_SUCH_THREAD) throw error;
+    for (const id of ids) await killMysqlConnection((sql) => run([sql]), id);
   }
 }

@@ -17,7 +17,8 @@ const indent = (depth: number): string =>
   depth === 0 ? "" : `${"   ".repeat(Math.min(depth, MAX_INDENT) - 1)}└─ `;
 
 function describeState({ command, state, waitsFor, transactionStartedAt, isProtected }: Session): string {
-  if (waitsFor !== undefined) return `waiting for ${waitsFor}`;
+  // The table's name would leave little room for the statement.
+  if (waitsFor !== undefined) return `waiting for ${waitsFor.replace(/ on table .*/s, "")}`;
   if (isProtected) return "protected";
   if (command === "Sleep") return transactionStartedAt === undefined ? "idle" : "idle in transaction";
   return command === "Killed" ? "killed" : state || command;

@@ -27,7 +27,7 @@ export const BLOCKED_ALTER: SessionList = {
       command: "Sleep",
       transactionStartedAt: Date.parse("2026-11-21T11:48:00Z") / 1_000,
       ageSeconds: 720,
-      statement: "SELECT * FROM orders WHERE card = 'secret'",
+      statement: "SELECT * FROM orders WHERE id = 7",
     }),
     buildSession({
       id: 42,
