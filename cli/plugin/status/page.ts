@@ -42,6 +42,7 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   rollout: true,
   pending: true,
   replacements: true, // Shown as pending changes.
+  slowDisks: true, // Shown in the DiskResponsive condition.
   endpoints: true,
   secrets: true,
   access: true,

@@ -55,7 +55,10 @@ async function block(statement: string, ...before: readonly string[]) {
 describe.each(["raft", "group"])("topology %s", (topology) => {
   beforeAll(async () => {
     const config = { max_connections: String(MAX_CONNECTIONS), admin_port: String(MYSQL_ADMIN_PORT) };
-    const env = { ...RELAXED_FAILOVER_TIMING.env, ...(topology === "group" && { [POD_ENV.topology]: topology }) };
+    const env = {
+      ...RELAXED_FAILOVER_TIMING.env,
+      ...(topology === "group" && { [POD_ENV.topology]: topology }),
+    };
     // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
     cluster = await LoopbackCluster.start({
       net: 0,
@@ -148,18 +151,28 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
   test.each([
     ["LOCK TABLES t WRITE", "SELECT * FROM t"],
     ["UPDATE t SET n = 6 WHERE id = 1", "UPDATE t SET n = 7 WHERE id = 1"],
-  ])("finds the blocker of 2,000 sessions that wait for %s", async (lock, statement) => {
-    await primary.sql("SET GLOBAL max_connections = 2100, GLOBAL max_user_connections = 2050");
-    const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
-    const socketPath = `${primary.directory}/run/mysqld.sock`;
-    const waiters: Connection[] = [];
-    while (waiters.length < 2_000) waiters.push(await createConnection({ socketPath, user, password, database }));
-    connections.push(...waiters);
-    const { threadId } = await open("BEGIN", lock);
-    for (const waiter of waiters) void waiter.on("error", () => undefined).query(statement).catch(() => undefined);
-    const countBlocked = async () => (await list()).sessions.filter(({ blockedBy }) => blockedBy === threadId).length;
-    await expect.poll(countBlocked, { timeout: 40_000, interval: 1_000 }).toBe(waiters.length);
-  }, 120_000);
+  ])(
+    "finds the blocker of 2,000 sessions that wait for %s",
+    async (lock, statement) => {
+      await primary.sql("SET GLOBAL max_connections = 2100, GLOBAL max_user_connections = 2050");
+      const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
+      const socketPath = `${primary.directory}/run/mysqld.sock`;
+      const waiters: Connection[] = [];
+      while (waiters.length < 2_000)
+        waiters.push(await createConnection({ socketPath, user, password, database }));
+      connections.push(...waiters);
+      const { threadId } = await open("BEGIN", lock);
+      for (const waiter of waiters)
+        void waiter
+          .on("error", () => undefined)
+          .query(statement)
+          .catch(() => undefined);
+      const countBlocked = async () =>
+        (await list()).sessions.filter(({ blockedBy }) => blockedBy === threadId).length;
+      await expect.poll(countBlocked, { timeout: 40_000, interval: 1_000 }).toBe(waiters.length);
+    },
+    120_000,
+  );
 
   test("works when even the connection that MySQL reserves for administrators is in use", async () => {
     const victim = await open();
