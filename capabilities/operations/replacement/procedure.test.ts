@@ -175,6 +175,17 @@ test("replaces a corrupt replica at once, after removing its vote", async () => 
   expect(cluster.listEvents("ReplacingMember")).toEqual([expect.stringContaining("its data is corrupt")]);
 });
 
+test("a corrupt replica regains its vote at once if the primary turns out to be corrupt too", async () => {
+  const cluster = await NodeLossSimulation.start(THREE);
+  const voter = cluster.findVoterId("shop-2");
+  cluster.agents.overrideStatus("shop-2", CORRUPT);
+  await cluster.reconcileUntil(() => cluster.findVoterId("shop-2") === undefined);
+  cluster.agents.overrideStatus("shop-0", { corruption: CORRUPT.corruption });
+  await cluster.wait(1_000);
+  expect(cluster.findVoterId("shop-2")).toBe(voter);
+  expect(cluster.findReplacement("shop-2")?.message).toContain("The primary shop-0 is corrupt");
+});
+
 test("replaces a member whose Node was deleted, and whose pod Kubernetes has re-created", async () => {
   const cluster = await NodeLossSimulation.start(THREE);
   const node = await cluster.loseNodeOf("shop-2");

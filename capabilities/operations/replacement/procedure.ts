@@ -24,6 +24,7 @@ import { checkPlacement, type PlacementVerdict } from "./placement";
 
 /** A waiting operation blocks all others, including the one that recovers from quorum loss. */
 const MAX_WAIT_MS = 120_000;
+const REMOVAL_STEP_PREFIX = "remove ";
 /** The key in `status.before` for the ID of the new member. */
 const SUCCESSOR_KEY = "successor";
 
@@ -38,8 +39,9 @@ type Decision = OperationDecision<WipeVolumeEffect>;
  * The instance stays out of the agents' intent until its new member responds. Otherwise the old member could
  * become a voter again when its node returns, just before the kubelet stops it.
  */
-export const isRemovingOldMember = ({ status }: MySQLOperation): boolean =>
-  status?.phase === "Running" && status.before?.[SUCCESSOR_KEY] === undefined;
+export const isRemovingOldMember = ({ status: { steps = [], before = {} } = {} }: MySQLOperation): boolean =>
+  steps.some(({ name, phase }) => name.startsWith(REMOVAL_STEP_PREFIX) && phase !== "Pending") &&
+  before[SUCCESSOR_KEY] === undefined;
 
 const findReplacedInstance = ({ operation, members }: OperationSituation): ObservedInstance | undefined =>
   members.all.find(({ name }) => name === getReplacedInstanceName(operation));
@@ -104,7 +106,13 @@ function prepareDeletion(
   const { verdict, members, operation, now } = situation;
   const isRemoved = kind === "learner" || (leaving === true && !members.hasVote(name) && !members.change);
   const pending = rebuild.steps.map(({ name: step }) => ({ name: step, phase: "Pending" as const }));
-  const steps = withRemovalStep(instance, isRemoved ? "Succeeded" : "Running", pending);
+  // A pending removal leaves the instance in the intent, so it keeps or regains its vote.
+  const isAllowed = verdict !== undefined && !("reason" in verdict);
+  const steps = withRemovalStep(
+    instance,
+    isAllowed ? (isRemoved ? "Succeeded" : "Running") : "Pending",
+    pending,
+  );
   const cancel = (cause: string): Decision => ({
     steps,
     end: buildCancelledOutcome(`${name} was not replaced, and keeps its volume. ${cause}`),
@@ -138,7 +146,7 @@ const withRemovalStep = (
   phase: OperationStepState["phase"],
   steps: readonly OperationStepState[],
 ): readonly OperationStepState[] =>
-  kind === "learner" ? steps : [{ name: `remove ${name}`, phase }, ...steps];
+  kind === "learner" ? steps : [{ name: `${REMOVAL_STEP_PREFIX}${name}`, phase }, ...steps];
 
 const quoteObstacle = (message: string): string => `the replacement to become possible (${message})`;
 

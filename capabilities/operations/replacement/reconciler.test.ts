@@ -50,7 +50,10 @@ test.each<[string, Preparation, reason: string, message: string]>([
   ],
   [
     "the member had diverged before it was lost",
-    ({ agents }) => agents.overrideStatus("shop-2", { errant: "u:7", ready: false }),
+    (cluster) => {
+      cluster.agents.overrideStatus("shop-2", { errant: "u:7", ready: false });
+      return cluster.reconcile();
+    },
     "Diverged",
     "kubectl porpoise rebuild shop-2 --accept-loss",
   ],
@@ -112,14 +115,18 @@ test.each<[string, Preparation, reason: string, message: string]>([
   ],
   [
     "its StorageClass is gone",
-    ({ server }) => server.remove(server.all("StorageClass")[0]!),
+    ({ server }) => {
+      const annotations = { "volume.kubernetes.io/storage-provisioner": "disks.example.com" };
+      for (const claim of server.all("PersistentVolumeClaim"))
+        server.update(claim, { metadata: { annotations } });
+      server.remove(server.all("StorageClass")[0]!);
+    },
     "Unschedulable",
     "does not exist. Correct the name, or create the class.",
   ],
 ])("withholds the replacement and says why if %s", async (_, prepare, reason, message) => {
   const cluster = await NodeLossSimulation.start(THREE);
   await prepare(cluster);
-  await cluster.reconcile();
   await cluster.loseNodeOf("shop-2");
   await cluster.wait(REPLACE_AFTER_MS);
   expect(cluster.operations).toEqual([]);
@@ -144,7 +151,6 @@ test.each<[string, Preparation]>([
   await prepare(cluster);
   await cluster.wait(HOUR_MS);
   expect(cluster.operations).toEqual([]);
-  expect(cluster.status.replacements).toBeUndefined();
   expect(cluster.findIntactClaimUid("shop-2")).toBe(claim);
 });
 

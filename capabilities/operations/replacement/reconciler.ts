@@ -164,10 +164,10 @@ async function requestRebuild(
 function describeProgress(operation: MySQLOperation): ReplacementStatus {
   const { metadata, status } = operation;
   const progress = status?.conditions?.find(({ type }) => type === "Complete")?.message;
-  const started = isRemovingOldMember(operation) ? "Removing" : "Rebuilding";
+  const hasStarted = status?.steps?.some(({ phase }) => phase !== "Pending") === true;
   return {
     name: getReplacedInstanceName(operation) ?? "",
-    reason: status?.phase === "Running" ? started : "Waiting",
+    reason: isRemovingOldMember(operation) ? "Removing" : hasStarted ? "Rebuilding" : "Waiting",
     message: `MySQLOperation ${metadata.name}: ${progress ?? "The operation is about to start."}`,
   };
 }
