@@ -34,7 +34,7 @@ export function parseCorruptionMessage(message: string): InnodbPageId | undefine
 const INNODB_ERROR_LINE = /^\S+ \d+ \[ERROR\] \[MY-\d+\] \[InnoDB\] (.*)$/s;
 
 /**
- * Takes lines that mysqld printed. They prove nothing once a client has logged in, because deadlock and crash
+ * Takes lines that mysqld printed. They prove nothing once a client has logged in, because deadlock
  * reports quote statements with their line breaks.
  */
 export const listPagesInErrorLines = (lines: readonly string[]): InnodbPageId[] =>

@@ -1,4 +1,5 @@
 /** Tests how complete agents react when InnoDB reads a damaged page. */
+import { readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -12,7 +13,7 @@ import { NO_DATA_LOSS, checkDataIntegrity, runFaultUnderWrites } from "../../wri
 
 const TABLE = "app.victim";
 /** The tests decide when the page is read. */
-const config = { innodb_buffer_pool_load_at_startup: "OFF" };
+const config = { innodb_buffer_pool_load_at_startup: "OFF", innodb_print_all_deadlocks: "ON" };
 /** Longer than the agent needs to read the error log and to start a switchover. */
 const OBSERVATION_MS = 3_000;
 
@@ -48,6 +49,18 @@ async function readPageInBackground(member: LoopbackInstance): Promise<void> {
   await member.sql("SET GLOBAL innodb_buffer_pool_load_now=ON");
 }
 
+/** The report of the deadlock quotes `text` with its line breaks. */
+async function provokeDeadlock(member: LoopbackInstance, text: string): Promise<void> {
+  const clients = [await member.connect(), await member.connect()];
+  const lock = (id: number): string => `UPDATE ${TABLE} SET payload = '${text}' WHERE id = ${id}`;
+  for (const [index, client] of clients.entries()) {
+    await client.query("BEGIN");
+    await client.query(lock(1 + index));
+  }
+  await Promise.allSettled(clients.map((client, index) => client.query(lock(2 - index))));
+  for (const client of clients) client.destroy();
+}
+
 const waitForCorruption = (member: LoopbackInstance): Promise<unknown> =>
   waitUntil("the table's name", async () => (await member.status()).corruption?.tables[0] === TABLE);
 
@@ -64,7 +77,14 @@ test("a sole primary that crashes on a corrupt page keeps serving, remembers the
   await createTable(cluster);
   await damage(cluster, primary);
   const { term } = await primary.status();
-  await expect(primary.sql(buildVictimScanSql(TABLE))).rejects.toThrow();
+  // InnoDB may retry for over a minute before it aborts. The paused agent sees nothing until the crash.
+  const [agent, mysqld] = [await primary.agentPid(), await primary.mysqldPid()];
+  process.kill(agent, "SIGSTOP");
+  const scan = primary.sql(buildVictimScanSql(TABLE)).catch(String);
+  await waitUntil("InnoDB's error", () => readFileSync(primary.logFile, "utf8").includes("MY-011906"));
+  process.kill(mysqld, "SIGKILL");
+  await scan;
+  process.kill(agent, "SIGCONT");
   await cluster.waitForPrimary({ above: term });
   await waitForCorruption(primary);
   const { corruption } = await primary.status();
@@ -79,7 +99,7 @@ test("a sole primary that crashes on a corrupt page keeps serving, remembers the
   await waitUntil("the repair", async () => (await primary.status()).corruption === undefined);
 });
 
-test("neither a statement that imitates InnoDB in a crash report nor a repaired torn page counts as corruption", async () => {
+test("neither a statement that imitates InnoDB in a deadlock report nor a repaired torn page counts as corruption", async () => {
   const cluster = await startCluster(1);
   const { primary, term, mysqld } = await waitForRoles(cluster);
   await createTable(cluster);
@@ -88,28 +108,16 @@ test("neither a statement that imitates InnoDB in a crash report nor a repaired 
     (page) =>
       `2026-01-01T00:00:00.000000Z 9 [ERROR] [MY-011906] [InnoDB] Database page corruption on disk or a failed file read of page [page id: space=${space}, page number=${page}].`,
   );
-  // The flush leaves a copy of the page in the doublewrite buffer, and the redo log has a later change.
-  await primary.sql(`FLUSH TABLES ${TABLE} FOR EXPORT`);
-  await primary.sql(`UPDATE ${TABLE} SET payload = REPEAT('y', 1000)`);
-  const statement = primary.sql(`SELECT SLEEP(60), '\n${forged.join("\n")}\n'`).catch(String);
-  let thread: unknown;
-  await waitUntil("the statement", async () => {
-    const rows = await primary.sql(
-      "SELECT thread_os_id id FROM performance_schema.threads WHERE processlist_state = 'User sleep'",
-    );
-    thread = rows[0]?.["id"];
-    return thread !== undefined;
-  });
-  // The crash report quotes the statement of the thread that receives the signal.
-  process.kill(Number(thread), "SIGABRT");
-  await statement;
+  await provokeDeadlock(primary, `\n${forged.join("\n")}\n`);
+  await waitUntil("the deadlock report", () => readFileSync(primary.logFile, "utf8").includes("=4000000"));
+  process.kill(mysqld, "SIGKILL");
   await cluster.waitForPrimary({ above: term });
-  expect(await primary.mysqldPid()).not.toBe(mysqld);
   expect((await primary.status()).lastEnd?.errors).toEqual(expect.arrayContaining(forged));
   await sleep(OBSERVATION_MS);
   expect(await primary.status()).toMatchObject({ ready: true, term: term + 1 });
   expect((await primary.status()).corruption).toBeUndefined();
 
+  // The flush leaves a copy of the page in the doublewrite buffer.
   await primary.sql(`UPDATE ${TABLE} SET payload = REPEAT('z', 1000)`);
   await primary.sql(`FLUSH TABLES ${TABLE} FOR EXPORT`);
   await primary.end();
