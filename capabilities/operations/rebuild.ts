@@ -33,7 +33,7 @@ import {
   type RebuildFacts,
   type RebuildSituation,
 } from "./rebuildVolumes";
-import type { ObservedInstance } from "../core/cluster/instance";
+import { getErrantGtids, type ObservedInstance } from "../core/cluster/instance";
 import { checkReplacement } from "../core/run/preflight/check";
 
 const WIPE_STEP_PREFIX = "empty ";
@@ -231,7 +231,7 @@ function findRejection(
   { operation, members, instances, cluster }: OperationSituation,
   instance: ObservedInstance,
 ): string | undefined {
-  const { name, kind, member } = instance;
+  const { name, kind } = instance;
   if (kind === "witness" && getReplacedInstanceName(operation) !== name)
     return `${name} cannot be rebuilt because it is a witness and holds no data.`;
   if (isStopRequested(cluster))
@@ -245,7 +245,7 @@ function findRejection(
     return `${name} may hold the last good copy of the data. Repair another instance first.`;
   if (!instance.volumeDeleted && copies.every(({ volumeDeleted }) => volumeDeleted))
     return `${name} has the only volume that is not marked for deletion. Wait until StorageHealthy is True.`;
-  const errant = (member ?? cluster.status?.members?.find((one) => one.name === name))?.errant ?? "";
+  const errant = getErrantGtids(instance, cluster);
   if (errant !== "" && operation.spec.rebuild?.acceptLoss !== true)
     return `${name} has errant transactions (${errant}) that exist on no other instance. Save any data that you need, then set acceptLoss: true.`;
   return undefined;

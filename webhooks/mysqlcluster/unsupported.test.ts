@@ -197,6 +197,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "tls.renewBefore": ["capabilities/tls/reconcile.ts", "parseDurationMs(renewBefore)"],
   rootAccess: ["capabilities/core/cluster/intent.ts", "rootAccess"],
   "proxy.instances": ["capabilities/network/proxy/deployment.ts", "proxy.instances"],
+  "proxy.placement": ["api/plan/proxyPlacement.ts", "proxy?.placement"],
   "proxy.type": ["capabilities/network/proxy/kinds.ts", 'type = "none"'],
   "proxy.config": ["capabilities/network/proxy/haproxy/config.ts", 'config = ""'],
   "proxy.check.interval": ["capabilities/network/proxy/haproxy/config.ts", "interval"],

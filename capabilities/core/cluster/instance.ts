@@ -1,5 +1,6 @@
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MemberGroupName, MemberKind } from "../../../api/kinds/members";
 import type { PersistentApiRejection } from "../../../lib/kube/errors";
 import type { StatefulSet } from "../../../lib/kube/objects";
@@ -96,6 +97,12 @@ export interface ObservedInstance {
 
 export const formatPodProblem = ({ container, message }: PodProblem): string =>
   container === undefined ? `pod: ${message}` : `pod, container ${container}: ${message}`;
+
+/** The errant transactions of an unresponsive member are still on its volume, so its last report applies. */
+export const getErrantGtids = (
+  { name, member }: Pick<ObservedInstance, "name" | "member">,
+  { status }: Pick<MySQLCluster, "status">,
+): string => (member ?? status?.members?.find((one) => one.name === name))?.errant ?? "";
 
 /** Checks whether the pod will be recreated with another MySQL image, which requires a clean shutdown. */
 export function isImageUpgradePending({ pod, target }: Pick<ObservedInstance, "pod" | "target">): boolean {

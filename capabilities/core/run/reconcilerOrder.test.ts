@@ -7,8 +7,8 @@ import { resolveReconcilerOrder, sortReconcilers, type ReconcilerDependencies } 
 
 const RELEASED_ORDER =
   `catalog tls accounts config services network link restore init instances claims exchange members templates
-  sites pools storage certified endpoints declared filling upgradeCheck operations restores backups archive
-  monitoring proxy binlog retirement resources hours rollout preference stop`.split(/\s+/);
+  sites pools storage certified endpoints declared filling upgradeCheck operations replacement restores
+  backups archive monitoring proxy binlog retirement resources hours rollout preference stop`.split(/\s+/);
 
 test("reconcilers keep their order and metric labels, whatever order they are registered in", () => {
   const reversed = [...describeReconcilers()].reverse();

@@ -1,7 +1,7 @@
 import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatus";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { belongsToAnotherCluster } from "../../core/cluster/intent";
-import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
+import { describeInstanceState, getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
 import { getHighestTerm } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import type { ClusterStatusContext, ClusterStatus } from "../../core/run/status/facts";
@@ -69,12 +69,9 @@ function buildMemberEntry(instance: ObservedInstance, facts: ClusterStatusContex
     ...(restartingSince !== undefined && { restartingSince }),
     ...(lastEnd && { lastEnd }),
   };
-  if (!member) {
-    // The errant transactions are still on the volume, and must keep protecting it from a rebuild.
-    const { errant } = facts.cluster.status?.members?.find((one) => one.name === name) ?? {};
-    return { ...base, role: "unknown", ready: false, ...(errant && { errant }) };
-  }
-  const { role, ready, lagMs, executed, errant, disk } = member;
+  const errant = getErrantGtids(instance, facts.cluster);
+  if (!member) return { ...base, role: "unknown", ready: false, ...(errant !== "" && { errant }) };
+  const { role, ready, lagMs, executed, disk } = member;
   return {
     ...base,
     role,

@@ -2,7 +2,7 @@
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { readFencedInstances } from "../../../api/kinds/fences";
 import { computeElectionQuorum } from "../../../api/plan/quorum";
-import type { ObservedInstance } from "../../core/cluster/instance";
+import { getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
 import type { ReconcileContext } from "../../core/run/context";
 import { describeScalingWait } from "../../core/run/status/scaling";
 
@@ -38,9 +38,6 @@ export const advisePerformingRebuild = ({ name, kind }: ObservedInstance): strin
     ? "To replace it anyway, delete its volume and its pod."
     : `To replace it anyway, run: kubectl porpoise rebuild ${name}`;
 
-const findStoredMember = ({ cluster }: ReplacementContext, name: string) =>
-  cluster.status?.members?.find((member) => member.name === name);
-
 const findPeer = ({ members }: ReplacementContext, name: string) =>
   members.leader?.peers?.find((peer) => peer.name === name);
 
@@ -49,8 +46,8 @@ const findPeer = ({ members }: ReplacementContext, name: string) =>
  * knows nothing about the time before its election. A member that has yet to join counts as not silent.
  */
 export function measureSilenceMs(context: ReplacementContext, { name, member }: ObservedInstance): number {
-  const { members, now } = context;
-  const { silentSince } = findStoredMember(context, name) ?? {};
+  const { cluster, members, now } = context;
+  const { silentSince } = cluster.status?.members?.find((one) => one.name === name) ?? {};
   if (member || (silentSince === undefined && !(members.leader && members.hasVote(name)))) return 0;
   const measure = (time: string | undefined): number | undefined =>
     time === undefined ? undefined : now.getTime() - Date.parse(time);
@@ -97,7 +94,7 @@ function findDataToSpare(
       reason: "Fenced",
       message: `${name} is fenced. If its data is no longer needed, run: kubectl porpoise unfence ${name}`,
     };
-  if ((member ?? findStoredMember(context, name))?.errant)
+  if (getErrantGtids({ name, member }, context.cluster) !== "")
     return {
       reason: "Diverged",
       message: `${name} has errant transactions that exist on no other instance. To discard them, run: kubectl porpoise rebuild ${name} --accept-loss`,

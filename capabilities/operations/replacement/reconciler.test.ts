@@ -119,7 +119,7 @@ test.each<[string, Preparation, reason: string, message: string]>([
       const annotations = { "volume.kubernetes.io/storage-provisioner": "disks.example.com" };
       for (const claim of server.all("PersistentVolumeClaim"))
         server.update(claim, { metadata: { annotations } });
-      server.remove(server.all("StorageClass")[0]!);
+      server.remove(server.all("StorageClass")[0]);
     },
     "Unschedulable",
     "does not exist. Correct the name, or create the class.",

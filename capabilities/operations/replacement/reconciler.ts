@@ -82,13 +82,26 @@ async function reconcileReplacements(
   context: ReconcileContext,
   check: PlacementCheck,
 ): Promise<Partial<ObservedClusterState>> {
-  const { cluster, kube, name, namespace, members, observed } = context;
+  const { cluster, members, observed } = context;
   if (cluster.spec.failover.replaceAfter === undefined || !observed.instances) return {};
   const candidates = members.all.filter(
     (one) => isCorrupt(one) || measureSilenceMs(context, one) >= REPORT_AFTER_MS,
   );
   const isIdle = candidates.length === 0 && !observed.operation && !cluster.status?.replacements;
   if (isIdle || isClusterBeingDeleted(cluster)) return { replacements: [] };
+  const replacements = await advanceReplacements(context, candidates, check);
+  return {
+    replacements: replacements.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) })),
+  };
+}
+
+/** Starts at most one replacement. */
+async function advanceReplacements(
+  context: ReconcileContext,
+  candidates: readonly ObservedInstance[],
+  check: PlacementCheck,
+): Promise<readonly ReplacementStatus[]> {
+  const { kube, name, namespace, observed } = context;
   const labels = { [LABEL.cluster]: name };
   const operations = (await kube.list<MySQLOperation>({ ...OPERATION_TYPE, namespace, labels })).filter(
     (operation) => getReplacedInstanceName(operation) !== undefined,
@@ -108,9 +121,7 @@ async function reconcileReplacements(
       replacements.push(describeProgress(active));
     }
   }
-  return {
-    replacements: replacements.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) })),
-  };
+  return replacements;
 }
 
 const describeOperationWait = (name: string | undefined): ReplacementObstacle | undefined =>
