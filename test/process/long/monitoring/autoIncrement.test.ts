@@ -5,6 +5,7 @@ import { queryAutoIncrementUsage } from "../../../../workloads/metrics/autoIncre
 import { connectAsExporter, createExporterAccount } from "../../../kit/monitoring/processes";
 import { connectAsApplication, LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { waitUntil } from "../../../kit/waits";
 
 const SLOW_MS = 120_000;
 
@@ -14,7 +15,9 @@ let exporter: Connection;
 
 async function connect(): Promise<void> {
   const { host } = await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  application = await connectAsApplication(host, 10_000);
+  const logIn = async (): Promise<boolean> =>
+    Boolean((application = await connectAsApplication(host, 10_000)));
+  await waitUntil("the application account to accept logins", logIn, SLOW_MS);
   exporter = await connectAsExporter(host);
 }
 
@@ -51,8 +54,8 @@ beforeAll(async () => {
   await application.query("CREATE VIEW copied AS SELECT id FROM signed");
 });
 afterAll(async () => {
-  disconnect();
   await cluster.close();
+  disconnect();
 });
 
 const USED_PERCENT = { signed: 93, positive: 47, huge: 100, tiny: 1, parts: 92 };
