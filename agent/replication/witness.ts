@@ -61,6 +61,7 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
     openLink: () => Promise.reject(new Error("a witness has no replication link")),
     handleSiteRequest: () => Promise.reject(new Error("a witness has no mysqld")),
     setStopped: () => undefined,
+    testDisk: () => undefined,
     getShutdownRemainingMs: () => 0,
     async tryBundle(path) {
       await supervisor.request({ do: "bundle", path });

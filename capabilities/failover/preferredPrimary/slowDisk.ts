@@ -42,9 +42,7 @@ export function decideSlowDiskStep(input: SlowDiskInput): SlowDiskStep {
   if (primary.diskProbe?.slowForMs === undefined) return { do: "nothing" };
   const { fsyncMs, slowForMs, load } = primary.diskProbe;
   if (blocker !== undefined) return stay(blocker);
-  const [last] = records;
-  const isAttempting =
-    last?.instance === primary.name && last.term === primary.term && nowMs < Date.parse(last.at) + ATTEMPT_MS;
+  const isAttempting = isAttemptInProgress(input);
   const cooldownEnd = findCooldownEnd(records, nowMs);
   if (cooldownEnd !== undefined && !isAttempting)
     return stay(`it makes at most one attempt in 30 minutes, and the next is possible at ${cooldownEnd}`);
@@ -67,6 +65,9 @@ export function decideSlowDiskStep(input: SlowDiskInput): SlowDiskStep {
   const at = formatTime(nowMs);
   return { do: "record", to, record: { instance: primary.name, at, term: primary.term, ...load } };
 }
+
+const isAttemptInProgress = ({ primary, records: [last], nowMs }: SlowDiskInput): boolean =>
+  last?.instance === primary.name && last.term === primary.term && nowMs < Date.parse(last.at) + ATTEMPT_MS;
 
 /**
  * Returns why the preferred instance must not become the primary yet. An idle replica hides a rate limit, so a
