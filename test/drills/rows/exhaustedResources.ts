@@ -1,7 +1,7 @@
 /** Incidents in which MySQL runs out of memory or disk space. */
+import { load } from "js-yaml";
 import type { Connection } from "mysql2/promise";
 import { expect } from "vitest";
-import { parse } from "yaml";
 import { resourceNames } from "../../../api/kinds/names";
 import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/csi";
 import { fillVolume } from "../../../sandbox/faults";
@@ -75,7 +75,7 @@ async function checkNamedQuery(drill: DrillContext): Promise<unknown> {
     expect(message).toContain(`the account ${account} with the digest ${digest}`);
   const members = (await readCluster(drill.cluster))?.status?.members ?? [];
   expect(members.map(({ lastEnd }) => lastEnd?.suspect?.digest)).toContain(digest);
-  return parse(/add (\{.*\}) to spec\.config/.exec(accusations[0]?.message ?? "")?.[1] ?? "");
+  return load(/add (\{.*\}) to spec\.config/.exec(accusations[0]?.message ?? "")?.[1] ?? "");
 }
 
 async function applyRecommendedLimit(drill: DrillContext): Promise<void> {

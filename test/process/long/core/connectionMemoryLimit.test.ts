@@ -85,9 +85,9 @@ test.each([
 
 test("a new agent names the account and the digest, without literals, after mysqld was killed", async () => {
   await member.sql("SET GLOBAL connection_memory_limit = DEFAULT");
-  const [row] = await member.sql(`SELECT STATEMENT_DIGEST("${BOUNDED_QUERY}") digest`);
-  const digest = String(row?.["digest"]);
   const [app, pid, exited] = [await connect(), await member.pid(), member.exited()];
+  const [rows] = await app.query("SELECT STATEMENT_DIGEST(?) digest", [BOUNDED_QUERY]);
+  const [{ digest }] = rows as [{ digest: string }];
   const file = join(member.directory, "memory-suspect.json");
   const failure = app.query(BOUNDED_QUERY).catch(String);
   await waitUntil("the record", () => existsSync(file) && readFileSync(file, "utf8").includes(digest));
