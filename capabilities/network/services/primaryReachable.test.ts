@@ -241,7 +241,7 @@ test.each([
     spec: withClients({ namespaceSelector: { matchExpressions: [{ key: "team", operator: "Exists" }] } }),
   },
   { isProbed: false, spec: { services: { primary: { internalTrafficPolicy: "Local" as const } } } },
-])("after the spec changes to $spec, the Service is probed: $isProbed", async ({ spec, isProbed }) => {
+])("probes only if the spec lets the controller through: %j", async ({ spec, isProbed }) => {
   await start();
   w.applySpec(spec);
   answer = () => REFUSED;

@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { MYSQL_PORT } from "../../../../api/wire/agent";
 import { probeMysql, type MysqlProbeLogin } from "../../../../capabilities/network/services/mysqlProbe";
 import {
   connectAsApplication,
+  LOOPBACK_PORTS,
   LoopbackCluster,
   TEST_MYSQL_ACCOUNTS,
   type LoopbackInstance,
@@ -33,21 +33,18 @@ afterAll(async () => {
   await cluster.close();
 });
 
-function probe(change: Partial<MysqlProbeLogin> = {}, port = MYSQL_PORT) {
+function probe(change: Partial<MysqlProbeLogin> = {}, host = primary.host) {
   const login = { username: "porpoise_repl", password: TEST_MYSQL_ACCOUNTS.system.password, certificate };
-  return probeMysql({ host: primary.host, port, login: { ...login, ...change } });
+  return probeMysql({ host, port: LOOPBACK_PORTS.mysql, login: { ...login, ...change } });
 }
 
-/** Uses one session throughout, because the test's own logins would change the figures. */
+/** At this verbosity, MySQL also logs each session that ends without COM_QUIT. */
+const readTraces = async () => [
+  await primary.sql("SHOW GLOBAL STATUS LIKE 'Aborted_connects'"),
+  await primary.sql("SELECT data FROM performance_schema.error_log WHERE data LIKE '%porpoise_repl%'"),
+];
+
 async function expectCleanProbes(): Promise<void> {
-  const session = await primary.connect();
-  connections.push(session);
-  const readTraces = async () => [
-    (await session.query("SHOW GLOBAL STATUS LIKE 'Aborted_c%'"))[0],
-    (
-      await session.query("SELECT data FROM performance_schema.error_log WHERE data LIKE '%porpoise_repl%'")
-    )[0],
-  ];
   const before = await readTraces();
   for (let count = 0; count < 20; count += 1) expect(await probe()).toEqual({ isReachable: true });
   expect(await readTraces()).toEqual(before);
@@ -63,7 +60,10 @@ test("logs in cleanly when the application has used up its connections", async (
 });
 
 test("a wrong password still proves that the server is reachable", async () => {
+  const before = await readTraces();
   expect(await probe({ password: "wrong" })).toEqual({ isReachable: true, loginError: "MySQL error 1045" });
+  // This also shows that the other tests would notice a failed login.
+  await expect.poll(readTraces, { timeout: 10_000 }).not.toEqual(before);
 });
 
 test("sends no password to a server with another certificate from the same CA", async () => {
@@ -74,6 +74,6 @@ test("sends no password to a server with another certificate from the same CA", 
   });
 });
 
-test("reports a closed port", async () => {
-  expect(await probe({}, MYSQL_PORT + 1)).toEqual({ isReachable: false, error: "ECONNREFUSED" });
+test("reports the address of an instance that does not exist", async () => {
+  expect(await probe({}, cluster.hosts["shop-1"])).toEqual({ isReachable: false, error: "ECONNREFUSED" });
 });
