@@ -128,6 +128,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
         zones: "preferred",
         catchUpDelay: "20ms",
         drainDelay: "0s",
+        replaceAfter: "30m",
       },
     },
   },
