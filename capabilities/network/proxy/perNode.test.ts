@@ -181,6 +181,18 @@ test("a proxy that cannot start on one node is reported although newer pods run"
   expect(w.condition("Stalled").message).toContain("1 Insufficient cpu");
 });
 
+test("a node selector that matches no node is not applied to running proxies", async () => {
+  await startProxies(PER_NODE);
+  const labels = { "kubernetes.io/os": "linux", pool: "web" };
+  w.kube.put({ apiVersion: "v1", kind: "Node", metadata: { name: "a", labels } });
+  const before = findDaemonSet();
+  await applySpec({ proxy: { ...PER_NODE.proxy, pod: { nodeSelector: { pool: "wbe" } } } });
+  expect(findDaemonSet()).toEqual(before);
+  expect(w.condition("Stalled").message).toContain("so spec.proxy.pod.nodeSelector is not applied");
+  await applySpec({ proxy: { ...PER_NODE.proxy, pod: { nodeSelector: { pool: "web" } } } });
+  expect(findDaemonSet()?.spec?.template.spec?.nodeSelector).toEqual(labels);
+});
+
 test("stopping the cluster deletes the DaemonSet, and starting it creates it again", async () => {
   await startProxies(PER_NODE);
   await applySpec({ ...PER_NODE, stopped: true });

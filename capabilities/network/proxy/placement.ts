@@ -21,25 +21,36 @@ export interface ProxyPlacementPlan {
   readonly budget: { readonly hasDaemonSet: boolean } | undefined;
 }
 
-export function planProxyPlacement(
+export const planProxyPlacement = (
+  cluster: DefaultedCluster,
+  stored: ProxyWorkloads,
+  pods: readonly Pod[],
+): ProxyPlacementPlan =>
+  hasPerNodeProxies(cluster.spec) ? planPerNode(cluster, stored, pods) : planShared(cluster, stored);
+
+function planPerNode(
   cluster: DefaultedCluster,
   { deployment, daemonSet }: ProxyWorkloads,
   pods: readonly Pod[],
 ): ProxyPlacementPlan {
   const isStopped = isStopRequested(cluster);
-  if (hasPerNodeProxies(cluster.spec)) {
-    const keepsDeployment = !isStopped && !hasReadyProxyOnEveryNode(daemonSet, pods);
-    return {
-      wanted: isStopped ? 0 : (daemonSet?.status?.desiredNumberScheduled ?? 0),
-      ready: countNodesWithReadyProxy(daemonSet, pods),
-      // A DaemonSet cannot be scaled to zero, so a stopped cluster has none.
-      appliesWorkload: !isStopped,
-      deletesDaemonSet: daemonSet !== undefined && isStopped,
-      deletesDeployment: deployment !== undefined && !keepsDeployment,
-      budget: deployment !== undefined && keepsDeployment ? { hasDaemonSet: true } : undefined,
-    };
-  }
-  const wanted = isStopped ? 0 : (cluster.spec.proxy?.instances ?? DEFAULT_PROXY_INSTANCES);
+  const keepsDeployment = !isStopped && !hasReadyProxyOnEveryNode(daemonSet, pods);
+  return {
+    wanted: isStopped ? 0 : (daemonSet?.status?.desiredNumberScheduled ?? 0),
+    ready: countNodesWithReadyProxy(daemonSet, pods),
+    // A DaemonSet cannot be scaled to zero, so a stopped cluster has none.
+    appliesWorkload: !isStopped,
+    deletesDaemonSet: daemonSet !== undefined && isStopped,
+    deletesDeployment: deployment !== undefined && !keepsDeployment,
+    budget: deployment !== undefined && keepsDeployment ? { hasDaemonSet: true } : undefined,
+  };
+}
+
+function planShared(
+  cluster: DefaultedCluster,
+  { deployment, daemonSet }: ProxyWorkloads,
+): ProxyPlacementPlan {
+  const wanted = isStopRequested(cluster) ? 0 : (cluster.spec.proxy?.instances ?? DEFAULT_PROXY_INSTANCES);
   const ready = deployment?.status?.readyReplicas ?? 0;
   return {
     wanted,

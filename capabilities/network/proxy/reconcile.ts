@@ -4,6 +4,7 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { resourceNames } from "../../../api/kinds/names";
 import { hasPerNodeProxies } from "../../../api/plan/proxyPlacement";
+import type { ForeignObject } from "../../../lib/kube/foreign";
 import type { Pod, Secret } from "../../../lib/kube/objects";
 import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../../core/cluster/clientCaBundle";
 import { findPodProblem } from "../../core/cluster/podProblem";
@@ -19,13 +20,15 @@ import {
   hasReadyProxy,
   readProxyWorkloads,
   type ProxyDaemonSet,
+  type ProxyWorkload,
 } from "../../core/run/proxies";
 import { chooseProxyClusterId, withRestoredClusterId } from "./clusterId";
 import { buildProxyDaemonSet } from "./daemonSet";
 import { buildProxyDisruptionBudget, buildProxyDeployment } from "./deployment";
 import type { ProxyCertificateInfo, ProxySpec, ProxyKind } from "./kind";
 import { getProxyKind } from "./kinds";
-import { planProxyPlacement } from "./placement";
+import { checkNodeSelection } from "./nodeSelection";
+import { planProxyPlacement, type ProxyPlacementPlan } from "./placement";
 import { listProxyPods, readProxyRouting } from "./routing";
 import { mayOwnObject } from "../../core/run/cacheHints";
 
@@ -81,7 +84,7 @@ async function applyProxies(
   proxy: ProxySpec,
   kind: ProxyKind,
 ): Promise<Partial<ObservedClusterState>> {
-  const { cluster, settings, applier, kube, namespace, name } = context;
+  const { cluster, settings, kube, namespace, name } = context;
   // Read the Secret again, because enabling a proxy adds a name to the certificate earlier in this reconcile.
   const tls = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.tlsSecret(name) };
   const certificate = readProxyCertificateInfo(await kube.get<Secret>(tls));
@@ -93,12 +96,8 @@ async function applyProxies(
   const wanted = clusterId === context.clusterId ? built : withRestoredClusterId(built, context.clusterId);
   const pods = await listProxyPods(context);
   const plan = planProxyPlacement(cluster, stored, pods);
-  if (plan.deletesDeployment) await deleteDeployment(context);
-  if (plan.deletesDaemonSet) await deleteOwnedObject(context, getProxyDaemonSetRef(name));
-  const foreign = await applier.applyAll([
-    ...(plan.appliesWorkload ? [wanted] : []),
-    ...(plan.budget ? [buildProxyDisruptionBudget(cluster, plan.budget)] : []),
-  ]);
+  const mismatch = isPerNode ? await checkNodeSelection(context, stored.daemonSet, wanted) : undefined;
+  const foreign = await executePlacementPlan(context, plan, mismatch === undefined ? [wanted] : []);
   if (proxy.type !== "proxysql") await deleteAccountsSecret(context);
   return {
     proxies: {
@@ -109,9 +108,23 @@ async function applyProxies(
       ...(isPerNode && { routing: await readProxyRouting(context) }),
       ...(isPerNode && findDaemonSetProblem(stored.daemonSet, pods)),
       ...findProxyProblem(pods, proxy, kind),
+      ...(mismatch !== undefined && { trouble: { reason: "Unschedulable", message: mismatch } }),
     },
     ...appendNameConflicts(context, foreign),
   };
+}
+
+async function executePlacementPlan(
+  context: ReconcileContext,
+  plan: ProxyPlacementPlan,
+  workloads: readonly ProxyWorkload[],
+): Promise<readonly ForeignObject[]> {
+  if (plan.deletesDeployment) await deleteDeployment(context);
+  if (plan.deletesDaemonSet) await deleteOwnedObject(context, getProxyDaemonSetRef(context.name));
+  return context.applier.applyAll([
+    ...(plan.appliesWorkload ? workloads : []),
+    ...(plan.budget ? [buildProxyDisruptionBudget(context.cluster, plan.budget)] : []),
+  ]);
 }
 
 export function readProxyCertificateInfo(tls: Secret | undefined): ProxyCertificateInfo {
