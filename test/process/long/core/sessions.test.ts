@@ -181,9 +181,10 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
       createConnection({ socketPath: `${primary.directory}/run/mysqld.sock`, user, password });
     const admin = await connect();
     connections.push(admin);
-    // The agent closes its session for diagnostics when it is idle.
+    // Ends the agent's session for diagnostics, which it would otherwise close only after an idle period.
     const [rows] = await admin.query(`SELECT processlist_id id FROM performance_schema.threads
       JOIN performance_schema.events_statements_history USING (thread_id) WHERE sql_text LIKE 'SELECT * FROM (%contended%'`);
+    expect(rows).not.toEqual([]);
     for (const { id } of rows as { id: number }[]) await admin.query(`KILL ${id}`).catch(() => undefined);
     await admin.query("SET GLOBAL max_connections = 1");
     await expect(connect()).rejects.toMatchObject({ errno: 1040 });
