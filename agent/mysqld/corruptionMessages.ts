@@ -17,7 +17,7 @@ const CORRUPTION_MESSAGES = [
   `Database page corruption on disk or a failed file read of page ${PAGE_ID}`,
   String.raw`\[FATAL\] Unable to read page ${PAGE_ID}`,
   // A write that went to the wrong place.
-  String.raw`Space id and page (?:no|number) stored in the page read in are \[[^\]]*\], should be ${PAGE_ID}`,
+  String.raw`Space id and page number stored in the page read in are \[[^\]]*\], should be ${PAGE_ID}`,
   // A page with a valid checksum but inconsistent contents.
   String.raw`Apparent corruption in space (\d{1,10}) page (\d{1,10})`,
   String.raw`Index corruption: rec offs \d+ next offs \d+, page ${PAGE_ID}`,

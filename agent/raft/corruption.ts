@@ -5,14 +5,15 @@
  */
 import { listDataVoters } from "./state";
 import type { PeerProgress, RaftState } from "./types";
+import { MAX_TIMEOUT_MULTIPLIER } from "./votePromise";
 
-/** Every healthy voter stands at least once within this many of the longest election timeouts. */
-const ELECTION_TIMEOUTS_TO_WAIT = 2;
-
-/** Returns when a member that first wanted to stand at `since` may do so. */
+/**
+ * Returns when a member that first wanted to stand at `since` may do so. By then every intact voter has stood,
+ * even one whose timeout late heartbeats have lengthened.
+ */
 export function getLastResortDeadline({ isCorrupt, durable, tuning }: RaftState, since: number): number {
   const hasRivals = durable.config !== undefined && listDataVoters(durable.config).length > 1;
-  return isCorrupt === true && hasRivals ? since + ELECTION_TIMEOUTS_TO_WAIT * tuning.electionMaxMs : since;
+  return isCorrupt === true && hasRivals ? since + MAX_TIMEOUT_MULTIPLIER * tuning.electionMaxMs : since;
 }
 
 /** Omits the corrupt members, unless there are no others. */

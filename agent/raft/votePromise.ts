@@ -28,7 +28,7 @@ import type {
 const LATE_GAP_RATIO = 0.5;
 /** A single late heartbeat may be a one-off, such as a paused process or a dropped connection. */
 const MIN_LATE_HEARTBEATS = 2;
-const MAX_TIMEOUT_MULTIPLIER = 4;
+export const MAX_TIMEOUT_MULTIPLIER = 4;
 /** The timeout returns to its configured value this long after the last late heartbeat. */
 const LATE_HEARTBEAT_WINDOW_MS = 60_000;
 

@@ -40,6 +40,22 @@ test.each<[string, (sim: ClusterSimulation, leader: SimulatedMember) => void]>([
   }
 });
 
+test("a corrupt replica waits for an intact one whose timeout late heartbeats have lengthened", () => {
+  for (const seed of SEEDS) {
+    const { sim, leader, f1: corrupt, f2: intact } = simulateDefaultCluster({ seed });
+    corrupt.setCorrupt(true);
+    const { patienceMs } = intact.durable;
+    for (let gap = 0; gap < 3; gap++) {
+      intact.freeze(1.2 * patienceMs);
+      sim.run(3 * patienceMs);
+    }
+    expect(intact.durable.patienceMs).toBe(4 * patienceMs);
+    stopWrites(sim);
+    loseNode(sim, leader);
+    expect(waitForSuccessor(sim, leader).name, `with seed ${seed}`).toBe(intact.name);
+  }
+});
+
 test("a corrupt replica that alone has the last acknowledged commits is elected", () => {
   for (const seed of SEEDS) {
     const { sim, leader, f1: corrupt, f2: intact } = simulateDefaultCluster({ seed });
