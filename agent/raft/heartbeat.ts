@@ -157,7 +157,7 @@ function buildReply(state: RaftState, heartbeat: HeartbeatMessage) {
     patienceMs: role.role === "follower" ? role.patienceMs : 0,
     canVote: canVote(state),
     canOpen: canOpenInsteadOfLeader(state, heartbeat) || undefined,
-    isCorrupt: state.isCorrupt || undefined,
+    isCorrupt: state.isCorrupt,
   });
 }
 

@@ -112,7 +112,7 @@ function buildHeartbeat(
     turn: role.turn,
     canSuspend: canRideOutStall(state, role) || undefined,
     isSuspended: (canRideOutStall(state, role) && role.leaseUntil <= now) || undefined,
-    isCorrupt: state.isCorrupt || undefined,
+    isCorrupt: state.isCorrupt,
   };
 }
 

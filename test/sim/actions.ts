@@ -280,7 +280,7 @@ function* clone(
   const { mysqld, random, env, kill, getInstanceName: instanceOf, bugs } = host;
   yield random.between(20, 300);
   const donor = selectDonor(host, verb);
-  if (donor === verb.leader && verb.avoidsLeader === true) return yield* abortClone(host, term);
+  if (donor === undefined) return yield* abortClone(host, term);
   const { binlog, relay } = mysqld.volume; // Crash recovery commits all of this before the clone checks it.
   const gtids = findErrantGtids(formatGtids([...binlog, ...relay]), { ...verb, term });
   const discardEvents: MysqldActionEvent[] =
@@ -319,10 +319,11 @@ function* clone(
 /** A replica that is closed to clients may be running on data that has not been verified since a power loss. */
 function selectDonor(
   { env, getInstanceName, bugs }: SimulatedActionHost,
-  { donor, leader }: Extract<MysqldAction, { verb: "clone" }>,
-): string {
+  { donor, leader, avoidsLeader }: Extract<MysqldAction, { verb: "clone" }>,
+): string | undefined {
   const source = env.findMysqld(getInstanceName(donor));
-  return source?.up === true && source.offline && !bugs.has("clonesUnverifiedDonor") ? leader : donor;
+  const chosen = source?.up === true && source.offline && !bugs.has("clonesUnverifiedDonor") ? leader : donor;
+  return chosen === leader && avoidsLeader === true ? undefined : chosen;
 }
 
 /** Without a donor, starts mysqld on the existing data. */
