@@ -33,7 +33,8 @@ export async function buildPrimaryProbeRequest(
   if (!members.writer || isStopRequested(cluster) || explainDisabledProbe(cluster) !== undefined)
     return undefined;
   const ref = { apiVersion: "v1", kind: "Service", namespace, name: resourceNames.primaryService(name) };
-  const host = (cache?.get(ref) as Service | null | undefined)?.spec?.clusterIP;
+  const service: Service | null | undefined = cache?.get(ref);
+  const host = service?.spec?.clusterIP;
   if (host === undefined || host === "None") return undefined;
   // A Secret that the user supplied may lack the cluster's label.
   const read = async (secret: string) => secrets.get(secret) ?? readSecret(kube, namespace, secret);
