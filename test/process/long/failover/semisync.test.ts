@@ -179,7 +179,12 @@ test("quiesce disconnects clients and waits for pending commits", async () => {
 test("a restarted agent reattaches to the running mysqld", async () => {
   const pid = await a.pid();
   await a.attach();
-  expect(await a.mysql.inspect()).toEqual({ mysqld: "running", writable: true, unsafeData: false });
+  expect(await a.mysql.inspect()).toEqual({
+    mysqld: "running",
+    writable: true,
+    unsafeData: false,
+    canSuspend: true,
+  });
   expect(await a.pid()).toBe(pid);
   expect(await a.run(2, { verb: "startMysqld" })).toMatchObject({ type: "mysqldReady" });
   expect(await a.pid()).toBe(pid);
