@@ -161,10 +161,12 @@ async function createTables(primary: LoopbackInstance, count: number): Promise<v
   );
   let next = 0;
   const make = async (connection: Connection): Promise<void> => {
-    for (let at = next++; at < count; at = next++)
+    for (let at = next++; at < count; at = next++) {
       await connection.query(
         `CREATE TABLE t${at} (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(50), at DATETIME, KEY (name))`,
       );
+      await connection.query(`INSERT INTO t${at} () VALUES (), ()`);
+    }
   };
   await Promise.all(connections.map(make));
   for (const connection of connections) connection.destroy();
