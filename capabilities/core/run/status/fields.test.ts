@@ -65,7 +65,8 @@ test("populates exactly the status fields that the CRD describes", () => {
     ],
     secrets: { differs: "shop-root is not the writer's" },
     options: { max_connections: "200" },
-    proxies: { wanted: 2, ready: 1, areUsed: true },
+    proxies: { wanted: 2, ready: 1, areUsed: true, routing: "Local" },
+    replacements: [{ name: "shop-2", reason: "Removing", message: "The old voter is being removed." }],
     site: { name: "dc1/shop", followed: { clusterId: "d" } },
     volumes: [
       {
@@ -101,6 +102,7 @@ test("populates exactly the status fields that the CRD describes", () => {
   // shop-2 has responded before.
   const former = {
     lastSwitchover: { at, outage: "120ms" },
+    slowDisks: [{ at, instance: "shop-1", term: 1, bytesPerSecond: 1e6, operationsPerSecond: 20 }],
     members: [
       { name: "shop-2", role: "replica" as const, ready: true, restartingSince: "2026-11-21T11:59:00Z" },
     ],
