@@ -271,14 +271,14 @@ export async function resolvePodPathOnHost(pod: string, path: string): Promise<s
 }
 
 /**
- * Limits the writes per second from a pod's processes to the device that holds `path`. The volume must be a
- * device of its own (csi.ts). The limit ends with `revert`, or when the container restarts.
+ * Limits the writes per second from a pod's processes to the device that holds `path`. The volume must be on
+ * a loop device. The limit ends with `revert`, or when the container restarts.
  */
 export async function prepareDiskThrottle(pod: string, path: string, iops: number): Promise<PreparedFault> {
   const { dev } = statSync(await resolvePodPathOnHost(pod, path), { bigint: true });
   if (dev === statSync(getSandboxPaths().state, { bigint: true }).dev)
     throw new UserFacingError(
-      `Cannot throttle ${path} in pod ${pod}, because it is on this machine's own disk: use the storage class disks.`,
+      `Cannot throttle ${path} in pod ${pod}, because it is on this machine's own disk: use the storage class limited.`,
     );
   const cgroups = (await listPodProcesses(pod)).map(({ pid }) => readFileSync(`/proc/${pid}/cgroup`, "utf8"));
   const write = async (limit: number | undefined): Promise<void> => {

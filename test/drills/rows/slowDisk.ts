@@ -1,6 +1,5 @@
 /** One slow disk, which Porpoise must leave, and equally slow disks, between which it must not move. */
 import { expect } from "vitest";
-import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/csi";
 import { prepareDiskThrottle, type PreparedFault } from "../../../sandbox/faults";
 import { readApplicationCredentials } from "../../kit/clients/access";
 import { findLongestWriteGap } from "../../kit/clients/outage";
@@ -19,10 +18,11 @@ const DEGRADED_IOPS = 20;
 const SATURATED_IOPS = 100;
 const ALERT = "PorpoiseCommitsSlow";
 
+/** Each node keeps the volumes of this class on a loop device of its own. */
 const ON_OWN_DISKS = {
   instances: [3],
-  spec: () => ({ storage: { size: "2Gi", storageClass: CSI_STORAGE_CLASSES.growing } }),
-  hasOwnFileSystems: true,
+  spec: () => ({ storage: { size: "2Gi", storageClass: "limited" } }),
+  measuresNodeDisks: true,
 } as const;
 
 async function throttleDisk(
@@ -158,7 +158,6 @@ export const SLOW_DISK_DRILLS: readonly Drill[] = [
   {
     ...ON_OWN_DISKS,
     name: "slow-disk",
-    prepare: startCsiDriver,
     stages: [
       { act: slowDownPrimary, alerts: [] },
       { act: slowDownNextPrimary, alerts: [ALERT] },
@@ -172,7 +171,7 @@ export const SLOW_DISK_DRILLS: readonly Drill[] = [
   {
     ...ON_OWN_DISKS,
     name: "saturated-disks",
-    prepare: () => Promise.all([startCsiDriver(), installSysbench()]),
+    prepare: installSysbench,
     stages: [{ act: saturateEqualDisks, alerts: [] }],
     // The cluster really is overloaded.
     possibleAlerts: [ALERT, "PorpoiseReplicaBehind"],
