@@ -22,7 +22,10 @@ async function runUnlessSkipped(run: DrillRun, { skip }: TestContext): Promise<v
 }
 
 const runsAlone = ({ drill, instances }: DrillRun) =>
-  drill.disruptsOperator ?? drill.takesNodeDown ?? (drill.hasSecondSite && instances > 1);
+  drill.disruptsOperator ??
+  drill.takesNodeDown ??
+  drill.measuresNodeDisks ??
+  (drill.hasSecondSite && instances > 1);
 
 for (const run of runs.filter((one) => !runsAlone(one)))
   test.concurrent(run.id, (context) => runUnlessSkipped(run, context));
