@@ -45,6 +45,8 @@ export interface Drill {
   readonly disruptsOperator?: boolean;
   /** The drill disconnects one of the nodes that all drills share, so it runs alone. */
   readonly takesNodeDown?: boolean;
+  /** The drill depends on the load of the nodes' `limited` disks, which all drills share, so it runs alone. */
+  readonly measuresNodeDisks?: boolean;
 }
 
 export const listExpectedAlerts = ({ alerts }: DrillStage, instances: InstanceCount): readonly string[] =>
