@@ -23,13 +23,15 @@ const MEMORY_REMEDY = "Raise spec.resources.limits.memory, or reduce the buffer 
 /** The exit stays in the status while the agent is away, so that it does not look new when the agent returns. */
 export function getLastMysqldExit(instance: ObservedInstance, { cluster }: ClusterStatusContext): LastExit {
   const known = cluster.status?.members?.find(({ name }) => name === instance.name)?.lastEnd;
-  const exit = findLastExit(instance);
-  // A client's memory usage explains no other kind of exit.
-  const found = exit?.suspect && exit.reason !== "OutOfMemory" ? { ...exit, suspect: undefined } : exit;
+  const found = omitIrrelevantSuspect(findLastExit(instance));
   if (known?.at === undefined || found?.at === undefined) return found ?? known;
   if (found.at === known.at) return known.reason === undefined ? found : known;
   return Date.parse(found.at) < Date.parse(known.at) ? known : found;
 }
+
+/** A client's memory usage explains only an OOM kill. */
+const omitIrrelevantSuspect = (exit: LastExit): LastExit =>
+  exit?.suspect && exit.reason !== "OutOfMemory" ? { ...exit, suspect: undefined } : exit;
 
 /** If the kernel kills the whole container, as it does with cgroup v2, only Kubernetes knows the cause. */
 function findLastExit({ pod, member }: ObservedInstance): LastExit {

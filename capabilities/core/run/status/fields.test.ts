@@ -118,6 +118,7 @@ test("populates exactly the status fields that the CRD describes", () => {
   const cluster = {
     ...buildSampleCluster({
       services: { binlog: {} },
+      failover: { replaceAfter: "10m" },
       logs: { binary: { maxSize: "1Gi" } },
       backup: { stores: [{ name: "main", ref: { name: "shared" } }] },
     }),
