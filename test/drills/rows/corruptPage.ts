@@ -89,12 +89,16 @@ export const CORRUPT_PAGE_DRILLS: readonly Drill[] = [
     // Otherwise the restarted replica might read the page, and never become the primary.
     spec: () => ({ config: { ...BASE_SPEC.config, innodb_buffer_pool_load_at_startup: "OFF" } }),
     stages: [{ act: corruptPrimary, alerts: ["PorpoiseDataCorrupt"] }],
-    // Members are down while they are fenced, restarted or rebuilt.
-    possibleAlerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter"],
+    // Members are down or behind while they are fenced, restarted or rebuilt.
+    possibleAlerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter", "PorpoiseReplicaBehind"],
     async recover(drill) {
       expect(await drill.runRunbook("PorpoiseDataCorrupt", "Diagnosis")).toContain(".victim");
-      await drill.runRunbook("PorpoiseDataCorrupt", "Remedy", "rebuild");
-      await drill.kubectl("wait", "mysql/shop", "--for=condition=StorageHealthy", "--timeout=120s");
+      // The scan's thread delays the shutdown, so the rebuild may outlast the shell's timeout.
+      await drill.runRunbook("PorpoiseDataCorrupt", "Remedy", "rebuild", (command) => `${command} --no-wait`);
+      await drill.waitUntil("the corrupt data to be gone", async () => {
+        const conditions = (await readCluster(drill.cluster))?.status?.conditions ?? [];
+        return conditions.every(({ reason }) => reason !== "Corrupt");
+      });
     },
   },
 ];
