@@ -17,8 +17,8 @@ export type RunStatements = (statements: readonly string[]) => Promise<readonly 
 const SERVER = `SELECT UNIX_TIMESTAMP() now, UNIX_TIMESTAMP() - variable_value started, @@performance_schema enabled
   FROM performance_schema.global_status WHERE variable_name = 'Uptime'`;
 
-const TRANSACTIONS = `SELECT trx_mysql_thread_id id, UNIX_TIMESTAMP(trx_started) started, trx_requested_lock_id requested
-  FROM information_schema.innodb_trx ORDER BY trx_wait_started, trx_started`;
+const TRANSACTIONS = `SELECT trx_id trx, trx_mysql_thread_id id, UNIX_TIMESTAMP(trx_started) started,
+  trx_requested_lock_id requested FROM information_schema.innodb_trx ORDER BY trx_wait_started, trx_started`;
 
 const THREADS = `SELECT thread_id thread, processlist_id id FROM performance_schema.threads WHERE processlist_id > 0`;
 
@@ -33,10 +33,11 @@ const CONTENDED_METADATA_LOCKS = `SELECT * FROM (
 
 /**
  * data_lock_waits pairs each waiter with all those ahead of it, so only the head of each queue is looked up.
+ * Its blocking_thread_id is unusable: for a newly inserted row, it names the first waiter instead.
  */
 const buildRowLockQuery = (threads: readonly number[]): string =>
-  `SELECT requesting_thread_id thread, blocking_thread_id blocker FROM performance_schema.data_lock_waits
-  FORCE INDEX (requesting_thread_id) WHERE requesting_thread_id IN (${threads.join(", ")})`;
+  `SELECT requesting_thread_id thread, blocking_engine_transaction_id blocker
+  FROM performance_schema.data_lock_waits FORCE INDEX (requesting_thread_id) WHERE requesting_thread_id IN (${threads.join(", ")})`;
 /** Each lookup visits every transaction. */
 const MAX_ROW_LOCK_QUEUES = 100;
 
@@ -140,7 +141,9 @@ async function readRowLockWaits(
   const heads = new Set(queues.slice(0, MAX_ROW_LOCK_QUEUES).map(([first]) => first));
   const threads = [...ids].flatMap(([thread, id]) => (heads.has(id) ? [thread] : []));
   const [rows = []] = threads.length === 0 ? [] : await run([buildRowLockQuery(threads)]);
-  const toIds = (thread: unknown): number[] => [ids.get(Number(thread)) ?? []].flat();
+  // A prepared XA transaction has the session ID 0.
+  const idByTransaction = new Map(transactions.map(({ trx, id }) => [String(trx), Number(id)]));
+  const toIds = (trx: unknown): number[] => [idByTransaction.get(String(trx)) ?? 0].filter((id) => id > 0);
   const blockers = groupBy(rows, ({ thread }) => thread).map(
     (all) => [ids.get(Number(all[0]["thread"])) ?? 0, all.flatMap(({ blocker }) => toIds(blocker))] as const,
   );

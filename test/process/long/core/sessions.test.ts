@@ -131,8 +131,10 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
     ["LOCK TABLES t READ", "UPDATE t SET n = 5"],
     ["LOCK TABLES t WRITE", "SELECT * FROM t"],
     ["DO GET_LOCK('name', 0)", "DO GET_LOCK('name', 60)"],
+    ["INSERT INTO t (id) VALUES (3)", "REPLACE INTO t (id) VALUES (3)"],
+    ["SELECT * FROM t FOR SHARE", "DELETE FROM t"],
   ])("finds the holder of %s", async (lock, statement) => {
-    const holder = await open(lock);
+    const holder = await open("BEGIN", lock);
     const { connection } = await block(statement);
     expect(await find(connection)).toMatchObject({ blockedBy: holder.threadId, depth: 1 });
   });
