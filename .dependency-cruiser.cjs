@@ -46,7 +46,7 @@ const SHARED_LAYERS = ["core/cluster", "core/run", "core/records", "backup/jobs"
 
 const AGENT_LAYERS =
   `supervisor topology raft group store binlog peers mysqld health systemAccounts site users replication
-  groupReplication logs statements verify dataSwap forward publish drain http fence raftTopology groupTopology`.split(
+  groupReplication sessions logs statements verify dataSwap forward publish drain http fence raftTopology groupTopology`.split(
     /\s+/,
   );
 

@@ -40,7 +40,7 @@ import { createAgentIdentityCheck, listenWithoutTls, listenWithMutualTls } from 
 import { forwardLateClients, yieldToNewPrimary } from "./lateClients";
 import { createAgentLogger, type AgentLogger } from "./log";
 import { QueryLogWatcher } from "./logs/watch";
-import { RootBlockerMonitor } from "./health/blocker";
+import { RootBlockerMonitor } from "./sessions/blocker";
 import { SessionManager } from "./sessions/manager";
 import { createMysqldForTopology, type MysqldWithTopologyFactory } from "./memberTopology";
 import { killMysqldViaSupervisor } from "./mysqld/supervisorClient";

@@ -35,7 +35,7 @@ import type { InPlaceRestoreHandler } from "./restore";
 import { buildMemberStatus, redactMemberStatus } from "./status";
 import type { DataVerifier } from "../verify/job";
 import { handleChecksumRequest } from "../verify/reader";
-import type { RootBlockerMonitor } from "../health/blocker";
+import type { RootBlockerMonitor } from "../sessions/blocker";
 import type { SessionManager } from "../sessions/manager";
 import type { StatementStatisticsSource } from "../statements/history";
 import type { SwitchoverCheck } from "./switchoverCheck";

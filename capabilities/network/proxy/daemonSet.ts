@@ -1,5 +1,4 @@
-/** Builds the DaemonSet of `placement: perNode` (docs/adr/0089), and interprets its status. Pure. */
-import type { Pod } from "../../../lib/kube/objects";
+/** Builds the DaemonSet of `placement: perNode` (docs/adr/0089). Pure. */
 import type { ControllerSettings } from "../../core/cluster/settings";
 import type { ProxyDaemonSet } from "../../core/run/proxies";
 import { buildProxyWorkloadFields } from "./deployment";
@@ -26,31 +25,4 @@ export function buildProxyDaemonSet(
       updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: "10%", maxUnavailable: 0 } },
     },
   };
-}
-
-/**
- * Returns a lower bound of the number of selected nodes that have a ready proxy. `numberReady` considers only
- * a node's oldest pod, so it misses a node whose old pod is shutting down beside a ready replacement. The pods
- * show such a node, but not whether a node is still selected.
- */
-export function countNodesWithReadyProxy(
-  daemonSet: ProxyDaemonSet | undefined,
-  pods: readonly Pod[],
-): number {
-  const { desiredNumberScheduled = 0, numberReady = 0, numberMisscheduled = 0 } = daemonSet?.status ?? {};
-  const nodes = new Set(pods.filter(isReadyDaemonPod).map(({ spec }) => spec?.nodeName));
-  return Math.min(desiredNumberScheduled, Math.max(numberReady, nodes.size - numberMisscheduled));
-}
-
-const isReadyDaemonPod = ({ metadata, status }: Pod): boolean =>
-  metadata.deletionTimestamp === undefined &&
-  (metadata.ownerReferences ?? []).some(({ kind }) => kind === "DaemonSet") &&
-  (status?.conditions ?? []).some((condition) => condition.type === "Ready" && condition.status === "True");
-
-export function hasReadyProxyOnEveryNode(
-  daemonSet: ProxyDaemonSet | undefined,
-  pods: readonly Pod[],
-): boolean {
-  const ready = countNodesWithReadyProxy(daemonSet, pods);
-  return ready > 0 && ready === daemonSet?.status?.desiredNumberScheduled;
 }

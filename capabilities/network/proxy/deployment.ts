@@ -9,7 +9,7 @@ import type {
   V1PodDisruptionBudget,
   V1ResourceRequirements,
 } from "@kubernetes/client-node";
-import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { DEFAULT_PROXY_INSTANCES } from "../../../api/plan/proxyPool";
 import { AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
@@ -23,12 +23,12 @@ import {
   type BundleContainerDefinition,
   type UserPodOptions,
 } from "../../core/cluster/pods/pod";
+import { buildProxyPodLabels, PROXY_COMPONENT } from "../../core/run/proxyPods";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { PROXY_SIDECAR_NAME, type ProxySpec, type ProxyDeploymentInput, type ProxyKind } from "./kind";
 
 export type Deployment = TypedKubeObject<V1Deployment>;
 
-export const PROXY_COMPONENT = "proxy";
 /** Draining client connections takes at most 13 s. */
 const GRACE_SECONDS = 30;
 /**
@@ -46,11 +46,6 @@ const SIDECAR_RESOURCES: V1ResourceRequirements = {
  * During the Kubernetes default of five minutes, a second node failure could take down the remaining proxy.
  */
 const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(30);
-
-export const buildProxyPodLabels = (clusterName: string) => ({
-  [LABEL.cluster]: clusterName,
-  [LABEL.component]: PROXY_COMPONENT,
-});
 
 export function buildProxySidecarConfig(input: ProxyDeploymentInput): ProxySidecarConfig {
   const { cluster, clusterId, kind } = input;

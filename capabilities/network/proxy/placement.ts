@@ -7,7 +7,7 @@ import { DEFAULT_PROXY_INSTANCES } from "../../../api/plan/proxyPool";
 import type { Pod } from "../../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
 import type { ProxyWorkloads } from "../../core/run/proxies";
-import { countNodesWithReadyProxy, hasReadyProxyOnEveryNode } from "./daemonSet";
+import { countNodesWithReadyProxy, hasReadyProxyOnEveryNode } from "../../core/run/proxyPods";
 
 export interface ProxyPlacementPlan {
   /** The number of proxies that the requested placement should have, and how many of them are ready. */

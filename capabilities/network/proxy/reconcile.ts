@@ -29,7 +29,8 @@ import type { ProxyCertificateInfo, ProxySpec, ProxyKind } from "./kind";
 import { getProxyKind } from "./kinds";
 import { checkNodeSelection } from "./nodeSelection";
 import { planProxyPlacement, type ProxyPlacementPlan } from "./placement";
-import { listProxyPods, readProxyRouting } from "./routing";
+import { listProxyPods } from "../../core/run/proxyPods";
+import { readProxyRouting } from "./routing";
 import { mayOwnObject } from "../../core/run/cacheHints";
 
 /**

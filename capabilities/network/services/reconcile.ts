@@ -11,7 +11,7 @@ import {
   hasReadyProxy,
   readProxyWorkloads,
 } from "../../core/run/proxies";
-import { withProxyRouting } from "../proxy/routing";
+import { withProxyRouting } from "./proxyRouting";
 import { buildClusterServices } from "./services";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
 import { resourceNames } from "../../../api/kinds/names";

@@ -17,30 +17,26 @@ const describeVolumeChanges = ({ volumes = [] }: Partial<ObservedClusterState>):
     return [`${change}: waiting for ${waitsFor}`];
   });
 
+const describeWait = (change: string, waitsFor: string | undefined): string[] =>
+  waitsFor === undefined ? [] : [`${change}: waiting for ${waitsFor}`];
+
 /** Returns undefined if nothing is pending. */
 export function listPendingChanges({
   observed,
   members,
 }: Parameters<typeof listMembershipChanges>[0]): string[] | undefined {
   const { outdated = [], waitsFor = "its turn" } = observed.rollout ?? {};
-  const { resizes = [] } = observed;
-  const [stop, scheduledStop] = [observed.stop?.waitsFor, observed.hours?.waitsFor];
+  const { resizes = [], replacements = [], monitoring, preference } = observed;
   const lines = [
-    ...(stop === undefined ? [] : [`Stopping the cluster: waiting for ${stop}`]),
-    ...(scheduledStop === undefined
-      ? []
-      : [`Stopping the cluster on schedule: waiting for ${scheduledStop}`]),
-    ...(observed.replacements ?? []).map(({ name, message }) => `Replacement of ${name}: ${message}`),
+    ...describeWait("Stopping the cluster", observed.stop?.waitsFor),
+    ...describeWait("Stopping the cluster on schedule", observed.hours?.waitsFor),
+    ...replacements.map(({ name, message }) => `Replacement of ${name}: ${message}`),
     ...listMembershipChanges({ observed, members }),
     ...describeVolumeChanges(observed),
-    ...(observed.monitoring?.waitsFor === undefined
-      ? []
-      : [`Setting up monitoring: waiting for ${observed.monitoring.waitsFor}`]),
-    ...(observed.preference?.waitsFor === undefined
-      ? []
-      : [
-          `Switching over to preferred primary ${observed.preference.to}: waiting for ${observed.preference.waitsFor}`,
-        ]),
+    ...describeWait("Setting up monitoring", monitoring?.waitsFor),
+    ...(preference
+      ? describeWait(`Switching over to preferred primary ${preference.to}`, preference.waitsFor)
+      : []),
     ...resizes.map(({ name, waitsFor }) => `Resizing ${name} in place: waiting for ${waitsFor}`),
     // Whatever blocks the next restart blocks all of them.
     ...outdated.map(({ name, why }) => `Restarting ${name} (${why}): waiting for ${waitsFor}`),

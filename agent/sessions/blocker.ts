@@ -4,8 +4,8 @@ import { getErrorMessage } from "../../lib/errorMessage";
 import type { AgentLogger } from "../log";
 import type { SqlBatchRunner } from "../replication/control";
 import { describeLockHolder } from "../replication/lagCause";
-import { USER_LOCK } from "../sessions/lockWaits";
-import type { SessionManager } from "../sessions/manager";
+import { USER_LOCK } from "./lockWaits";
+import type { SessionManager } from "./manager";
 
 const MIN_WAIT_SECONDS = 5;
 const INTERVAL_MS = 5_000;

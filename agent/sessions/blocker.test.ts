@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Session } from "../../api/wire/sessions";
 import { BLOCKED_ALTER, buildSession } from "../../test/kit/plugin/sampleSessions";
-import { USER_LOCK } from "../sessions/lockWaits";
+import { USER_LOCK } from "./lockWaits";
 import { findRootBlocker, RootBlockerMonitor } from "./blocker";
 
 const findInPair = (root: Partial<Session>, waiter: Partial<Session> = {}) =>
