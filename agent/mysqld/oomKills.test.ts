@@ -64,6 +64,7 @@ test("remembers an OOM kill until the next unexpected exit", () => {
 test("names an OOM kill during startup, even if the supervisor records no crashes", async () => {
   const server = {
     oomKills: createDetector(0, 1),
+    corruption: { recordFailedStart: () => Promise.resolve() },
     waitUntilExited: () => Promise.resolve(),
     readProcessState: () => Promise.resolve({ lastExit: KILLED }),
   };

@@ -168,6 +168,7 @@ test("keeps the reconciler names that metrics and logs use", () => {
       "filling",
       "upgradeCheck",
       "operations",
+      "replacement",
       "restores",
       "backups",
       "archive",

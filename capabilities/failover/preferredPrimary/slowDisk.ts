@@ -5,6 +5,7 @@
  */
 import type { DiskProbeStatus, DiskThroughput } from "../../../api/wire/diskProbe";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { getTenure, isCurrentTenure } from "../../core/cluster/members/leadership";
 import type { ClusterStatus } from "../../core/run/status/facts";
 
 export type SlowDiskRecord = NonNullable<ClusterStatus["slowDisks"]>[number];
@@ -63,11 +64,11 @@ export function decideSlowDiskStep(input: SlowDiskInput): SlowDiskStep {
     };
   if (isAttempting) return { do: "handOver", to };
   const at = formatTime(nowMs);
-  return { do: "record", to, record: { instance: primary.name, at, term: primary.term, ...load } };
+  return { do: "record", to, record: { ...getTenure(primary), at, ...load } };
 }
 
 const isAttemptInProgress = ({ primary, records: [last], nowMs }: SlowDiskInput): boolean =>
-  last?.instance === primary.name && last.term === primary.term && nowMs < Date.parse(last.at) + ATTEMPT_MS;
+  last !== undefined && isCurrentTenure(primary, last) && nowMs < Date.parse(last.at) + ATTEMPT_MS;
 
 /**
  * Returns why the preferred instance must not become the primary yet. An idle replica hides a rate limit, so a

@@ -4,8 +4,7 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject, Pod, TypedKubeObject } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import type { ProxyDaemonSet, ProxyDeployment } from "../../core/run/proxies";
-import { countNodesWithReadyProxy } from "./daemonSet";
-import { buildProxyPodLabels } from "../../core/run/proxyPods";
+import { buildProxyPodLabels, countNodesWithReadyProxy } from "../../core/run/proxyPods";
 import { PROXY_REMOVAL_DELAY_MS } from "./reconcile";
 
 const SHARED = { proxy: { type: "haproxy" } } as const;

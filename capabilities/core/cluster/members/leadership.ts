@@ -35,6 +35,18 @@ export function buildLeadershipRecord({ name, term }: MemberStatus): {
   return { primary: name, term: String(term) };
 }
 
+/** Identifies one instance's time as the primary in the cluster's status. */
+interface Tenure {
+  readonly instance: string;
+  readonly term: number;
+}
+type Leader = Pick<MemberStatus, "name" | "term">;
+
+export const getTenure = ({ name, term }: Leader): Tenure => ({ instance: name, term });
+
+export const isCurrentTenure = (leader: Leader, { instance, term }: Tenure): boolean =>
+  leader.name === instance && leader.term === term;
+
 export const wasElectedAfterTerm = (leader: MemberStatus, recorded: string | undefined): boolean =>
   leader.term > Number(recorded ?? 0);
 
