@@ -31,7 +31,7 @@ test.each([
 });
 
 /** Returns a watcher that has seen the suspect make mysqld grow. */
-async function watchGrowingMysqld() {
+async function watchGrowingMysqld(overrides: Partial<MemoryWatcherPorts> = {}) {
   const directory = mkdtempSync(join(tmpdir(), "memory-"));
   onTestFinished(() => rmSync(directory, { recursive: true, maxRetries: 5 }));
   const state = { mib: 500, nowMs: 0, queries: 0, sessions: [] as SessionMemory[] | undefined };
@@ -51,7 +51,10 @@ async function watchGrowingMysqld() {
         ? Promise.resolve({ sessions, bufferPoolBytes: 0 })
         : Promise.reject(new Error("timeout"));
     },
+    countJsonValues: () => Promise.resolve(),
+    log: () => undefined,
     now: () => state.nowMs,
+    ...overrides,
   };
   const watcher = new MemoryWatcher(ports);
   const poll = (change: Partial<typeof state>): Promise<void> => {
@@ -75,6 +78,17 @@ test("a new agent names the suspect after the whole container was killed", async
   expect(new MemoryWatcher(ports).explainLastEnd()?.suspect).toEqual(SUSPECT);
   writeFileSync(ports.file, '{"sinceMs":1,"suspect":');
   expect(new MemoryWatcher(ports).explainLastEnd()).not.toHaveProperty("suspect");
+});
+
+test("a failure to have JSON values counted is logged and retried, and does not prevent samples", async () => {
+  const countJsonValues = vi.fn().mockRejectedValueOnce(new Error("timeout")).mockResolvedValue([]);
+  const log = vi.fn();
+  const { watcher, poll, exit } = await watchGrowingMysqld({ countJsonValues, log });
+  expect(log).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("JSON"), { error: "timeout" });
+  for (const nowMs of [29_000, 30_000, 90_000]) await poll({ nowMs });
+  expect(countJsonValues).toHaveBeenCalledTimes(2);
+  exit();
+  expect(watcher.explainLastEnd()?.suspect).toEqual(SUSPECT);
 });
 
 test("the suspect is kept when mysqld stops answering", async () => {

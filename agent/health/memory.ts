@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { MEMORY_SUSPECT_SCHEMA, type MemorySuspect } from "../../api/wire/memorySuspect";
 import { numberSchema, objectSchema, parseWireMessageJson, type InferMessage } from "../../api/wire/schema";
+import { getErrorMessage } from "../../lib/errorMessage";
 import { readPrivateMemoryBytes } from "../hostStats";
 import { readAgentUsernames } from "../mysqld/gate";
 import { NON_CLIENT_USERNAMES } from "../mysqld/processlist";
@@ -32,6 +33,7 @@ const BUFFER_POOL_QUERY = "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_bytes_dat
 /** By default, `connection_memory_limit` ignores JSON values. The statement is not replicated. */
 const COUNT_JSON_SQL =
   "UPDATE performance_schema.setup_instruments SET FLAGS = 'controlled' WHERE NAME = 'memory/sql/JSON'";
+const COUNT_JSON_RETRY_MS = 30_000;
 const QUERY_TIMEOUT_MS = 2_000;
 /** A suspect is confirmed or cleared at this interval, even if mysqld does not grow. */
 const RECHECK_MS = 2_000;
@@ -47,7 +49,10 @@ export interface MemoryWatcherPorts {
   readonly file: string;
   readonly server: Pick<MysqldServer, "runningPid" | "hasServed" | "lastEnd">;
   readResidentBytes(pid: number): number | undefined;
-  querySample(isFirst: boolean): Promise<Omit<MemorySample, "residentBytes">>;
+  querySample(): Promise<Omit<MemorySample, "residentBytes">>;
+  /** Makes `connection_memory_limit` count JSON values. @throws the server's error */
+  countJsonValues(): Promise<unknown>;
+  log(text: string, fields: Record<string, unknown>): void;
   /** Monotonic milliseconds. */
   now(): number;
 }
@@ -57,7 +62,10 @@ export function watchMysqldMemory(server: MysqldServer): MemoryWatcher {
     file: join(server.options.paths.run, "memory-suspect.json"),
     server,
     readResidentBytes: readPrivateMemoryBytes,
-    querySample: (isFirst) => queryMemorySample(server, isFirst),
+    querySample: () => queryMemorySample(server),
+    // FLUSH TABLES WITH READ LOCK blocks this statement, so it must not hold up the observer's session.
+    countJsonValues: () => server.session("about").query(COUNT_JSON_SQL, QUERY_TIMEOUT_MS),
+    log: server.options.log,
     now: () => performance.now(),
   });
   pollOnSharedTimer(() => void watcher.poll());
@@ -73,6 +81,8 @@ export class MemoryWatcher {
   private sampledBytes = 0;
   private sampledAt = -Infinity;
   private isSampling = false;
+  /** When to try next to have JSON values counted. Infinite during an attempt and after a success. */
+  private countJsonAt = -Infinity;
 
   constructor(private readonly ports: MemoryWatcherPorts) {
     this.writer = new BackgroundJsonWriter(ports.file);
@@ -86,6 +96,7 @@ export class MemoryWatcher {
     if (pid !== this.pid) this.startWatching(pid);
     const residentBytes = hasServed ? this.ports.readResidentBytes(pid) : undefined;
     if (residentBytes === undefined) return;
+    if (this.ports.now() >= this.countJsonAt) void this.countJsonValues();
     const hasChanged = Math.abs(residentBytes - this.sampledBytes) >= getMemoryStepBytes(residentBytes);
     const isFirst = this.assessment === undefined;
     const isRecheckDue =
@@ -95,7 +106,7 @@ export class MemoryWatcher {
     this.sampledBytes = residentBytes;
     this.isSampling = true;
     // A server that is about to be killed may not answer, so a failure keeps the record.
-    const sample = await this.ports.querySample(isFirst).catch(() => undefined);
+    const sample = await this.ports.querySample().catch(() => undefined);
     this.isSampling = false;
     this.sampledAt = this.ports.now();
     if (sample === undefined) return;
@@ -113,6 +124,18 @@ export class MemoryWatcher {
     return this.lastExit?.at === lastEnd.at ? { ...lastEnd, suspect: this.lastExit.suspect } : lastEnd;
   }
 
+  private async countJsonValues(): Promise<void> {
+    this.countJsonAt = Infinity;
+    try {
+      await this.ports.countJsonValues();
+    } catch (error) {
+      this.countJsonAt = this.ports.now() + COUNT_JSON_RETRY_MS;
+      this.ports.log("failed to make connection_memory_limit count JSON values", {
+        error: getErrorMessage(error),
+      });
+    }
+  }
+
   /** The record may explain the previous mysqld's exit, but never the next one. */
   private startWatching(pid: number): void {
     this.explainLastEnd();
@@ -120,6 +143,7 @@ export class MemoryWatcher {
     this.pid = pid;
     this.assessment = undefined;
     this.sampledBytes = 0;
+    this.countJsonAt = -Infinity;
   }
 
   private save(record: SuspectRecord | undefined): void {
@@ -138,12 +162,7 @@ function readRecord(file: string): SuspectRecord | undefined {
 }
 
 /** Finds no sessions if the Performance Schema is disabled. @throws the server's error */
-async function queryMemorySample(
-  server: MysqldServer,
-  isFirst: boolean,
-): ReturnType<MemoryWatcherPorts["querySample"]> {
-  // FLUSH TABLES WITH READ LOCK blocks this statement, so it must not hold up the observer's session.
-  if (isFirst) await server.session("about").query(COUNT_JSON_SQL, QUERY_TIMEOUT_MS);
+async function queryMemorySample(server: MysqldServer): ReturnType<MemoryWatcherPorts["querySample"]> {
   const session = server.session("observe");
   const [rows = [], pool] = await session.batch(
     [LARGEST_SESSIONS_QUERY, BUFFER_POOL_QUERY],

@@ -2,16 +2,17 @@
  * Reconciles a cluster's proxies. The Services reconciler decides whether the main Service routes to them.
  */
 import { createHash, X509Certificate } from "node:crypto";
+import type { V1Service } from "@kubernetes/client-node";
 import { resourceNames } from "../../../api/kinds/names";
 import { hasPerNodeProxies } from "../../../api/plan/proxyPlacement";
 import type { ForeignObject } from "../../../lib/kube/foreign";
-import type { Pod, Secret } from "../../../lib/kube/objects";
+import type { Pod, Secret, TypedKubeObject } from "../../../lib/kube/objects";
 import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../../core/cluster/clientCaBundle";
 import { findPodProblem } from "../../core/cluster/podProblem";
 import { decodeSecretValue } from "../../core/cluster/secrets";
 import type { ReconcileContext } from "../../core/run/context";
 import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
-import { deleteOwnedObject } from "../../core/run/ownedObject";
+import { deleteOwnedObject, readOwnedObject } from "../../core/run/ownedObject";
 import {
   isMainServiceRoutedToProxies,
   areProxiesEnabledOrPresent,
@@ -30,7 +31,6 @@ import { getProxyKind } from "./kinds";
 import { checkNodeSelection } from "./nodeSelection";
 import { planProxyPlacement, type ProxyPlacementPlan } from "./placement";
 import { listProxyPods } from "../../core/run/proxyPods";
-import { readProxyRouting } from "./routing";
 import { mayOwnObject } from "../../core/run/cacheHints";
 
 /**
@@ -126,6 +126,16 @@ async function executePlacementPlan(
     ...(plan.appliesWorkload ? workloads : []),
     ...(plan.budget ? [buildProxyDisruptionBudget(context.cluster, plan.budget)] : []),
   ]);
+}
+
+/** Reports how the Service `<c>-proxy` chooses a proxy. */
+async function readProxyRouting(
+  context: ReconcileContext,
+): Promise<ObservedClusterState["proxies"]["routing"]> {
+  const ref = { apiVersion: "v1", kind: "Service", name: resourceNames.proxy(context.name) };
+  const { spec } = (await readOwnedObject<TypedKubeObject<V1Service>>(context, ref)) ?? {};
+  if (spec?.internalTrafficPolicy === "Local") return "Local";
+  return spec?.trafficDistribution === "PreferSameNode" ? "PreferSameNode" : "Cluster";
 }
 
 export function readProxyCertificateInfo(tls: Secret | undefined): ProxyCertificateInfo {

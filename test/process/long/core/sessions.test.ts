@@ -16,7 +16,7 @@ import {
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { waitUntil } from "../../../kit/waits";
+import { sleep, waitUntil } from "../../../kit/waits";
 
 const MAX_CONNECTIONS = 40;
 let cluster: LoopbackCluster;
@@ -30,8 +30,11 @@ async function open(...statements: readonly string[]): Promise<Connection> {
   return connection;
 }
 
-const list = async (): Promise<SessionList> =>
-  JSON.parse((await primary.requestAgent("GET", SESSIONS_PATH)).body) as SessionList;
+/** InnoDB refreshes innodb_trx only after nobody has read it for 100 ms, so faster polling would freeze it. */
+async function list(): Promise<SessionList> {
+  await sleep(150);
+  return JSON.parse((await primary.requestAgent("GET", SESSIONS_PATH)).body) as SessionList;
+}
 const find = async ({ threadId }: Connection): Promise<Session | undefined> =>
   (await list()).sessions.find(({ id }) => id === threadId);
 
