@@ -6,13 +6,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/csi";
 import { fillVolume } from "../../../sandbox/faults";
 import { connectWithCredentials, readApplicationCredentials } from "../../kit/clients/access";
-import {
-  readCluster,
-  readClusterEvents,
-  readInstancePods,
-  readMemberStatus,
-  readServiceIp,
-} from "../../kit/cluster/read";
+import { readCluster, readClusterEvents, readInstancePods, readMemberStatus } from "../../kit/cluster/read";
 import { createMemoryHungryTable, MEMORY_HUNGRY_QUERY } from "../../kit/clients/memoryHungryQuery";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
@@ -37,9 +31,18 @@ const crashUntilAlerted = (drill: DrillContext, crash = runMemoryHungryClient): 
   });
 
 /** Uses the primary Service, so that each retry reaches the next primary. */
+/** The host has no route to cluster IPs, so this connects to the Service's endpoint. */
 async function connectToPrimaryService(drill: DrillContext): Promise<Connection> {
-  const ip = await readServiceIp(drill.namespace, resourceNames.primaryService(drill.cluster.name));
-  return connectWithCredentials(await readApplicationCredentials(drill.cluster), ip, 5_000);
+  const slice = resourceNames.primaryService(drill.cluster.name);
+  const ip = await drill.kubectl(
+    "get",
+    "endpointslice",
+    slice,
+    "-o",
+    "jsonpath={.endpoints[0].addresses[0]}",
+  );
+  if (ip.trim() === "") throw new Error(`the Service ${slice} has no endpoint`);
+  return connectWithCredentials(await readApplicationCredentials(drill.cluster), ip.trim(), 5_000);
 }
 
 async function runMemoryHungryQuery(connecting: Promise<Connection>): Promise<void> {
