@@ -8,7 +8,9 @@
  * - MINUTES=n: stops after this time.
  * - KEEP=1: keeps the clusters.
  * - INSTALL=0: measures the installed operator instead of this checkout.
- * - CATCH_UP_DELAY=20ms: sets spec.failover.catchUpDelay.
+ * - CATCH_UP_DELAY=20ms, DRAIN_DELAY=0s: set spec.failover.catchUpDelay and drainDelay.
+ * - CURVES=auto: makes the clients use the machine's TLS curve order instead of OpenSSL's default.
+ * - SEED=n: seeds the random pauses.
  *
  * Writes each trial to out/failover-raw.jsonl and the summary to out/failover.json. Also updates
  * docs/figures/failover*, unless those files come from a much longer run. After an unexpected election, the
