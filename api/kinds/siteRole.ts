@@ -1,4 +1,4 @@
-/** Annotations that keep a cluster with outdated data from becoming a second writer (docs/adr/0043). Pure. */
+/** Annotations that keep a cluster with outdated data from becoming a second writer (docs/adr/0034). Pure. */
 import { ANNOTATION } from "./labels";
 import type { KubernetesMetadata } from "./metadata";
 

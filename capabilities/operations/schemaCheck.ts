@@ -1,4 +1,4 @@
-/** Runs the Job that checks a cluster's schema on the target version of an upgrade (ADR 0064). */
+/** Runs the Job that checks a cluster's schema on the target version of an upgrade (ADR 0046). */
 import { HEALTHY_REASON } from "../../api/kinds/conditions";
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";

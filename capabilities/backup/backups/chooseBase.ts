@@ -1,4 +1,4 @@
-/** Decides whether a physical backup is full or differential, and chooses its base (ADR 0070). Pure. */
+/** Decides whether a physical backup is full or differential, and chooses its base (ADR 0069). Pure. */
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { dependsOnBackup, getBackupSizeBytes, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import {

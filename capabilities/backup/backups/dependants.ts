@@ -1,4 +1,4 @@
-/** Finds the differential backups and the restores that need a backup's data (ADR 0070). */
+/** Finds the differential backups and the restores that need a backup's data (ADR 0069). */
 import { ANNOTATION, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import {
   dependsOnBackup,

@@ -1,5 +1,5 @@
 /**
- * Lets a Job run for as long as it makes progress (docs/adr/0066-jobs-are-limited-by-progress.md). A stalled
+ * Lets a Job run for as long as it makes progress (docs/adr/0067-members-with-large-data.md). A stalled
  * Job normally ends itself. Its Kubernetes deadline ends one that never starts or is frozen.
  */
 import type { KubeClient } from "../../../lib/kube/port";

@@ -1,4 +1,4 @@
-/** Decides whether a cluster whose own data name it as the writer still is the writer (docs/adr/0043). Pure. */
+/** Decides whether a cluster whose own data name it as the writer still is the writer (docs/adr/0034). Pure. */
 import {
   detectForcedDemotion,
   type DemotionNotice,

@@ -1,4 +1,4 @@
-/** Tells slow work from hung work (docs/adr/0066-jobs-are-limited-by-progress.md). */
+/** Tells slow work from hung work (docs/adr/0067-members-with-large-data.md). */
 import { readFileSync } from "node:fs";
 
 /** An idle mysqld, and the queries that poll it, move far less than this between two samples. */

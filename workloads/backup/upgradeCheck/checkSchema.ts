@@ -1,6 +1,6 @@
 /**
  * Creates a cluster's schema, without rows, on an empty mysqld of the series that it is to be upgraded to
- * (ADR 0064).
+ * (ADR 0046).
  */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
