@@ -28,16 +28,16 @@ import type { PlanClusterState, PlanMemberState } from "./state";
 type Spec = DefaultedMySQLClusterSpec;
 
 /**
- * Write downtime during a switchover: the rounded p50 (`usual`) and p99 (`seldomOver`) of the "switchover"
- * row in docs/figures/failover.json. A test keeps them in step. An overloaded machine can take seconds.
+ * Write downtime during a switchover: the rounded p50 of the "switchover" row in docs/figures/failover.json.
+ * A test keeps them in step. An overloaded machine can take seconds.
  */
-export const SWITCHOVER_DOWNTIME_MS = { usual: 100, seldomOver: 300 } as const;
+export const SWITCHOVER_DOWNTIME_MS = 100;
 
 /** The rounded p50 of the "group, switchover" row in docs/figures/topologies-failover.json. */
 const GROUP_SWITCHOVER_DOWNTIME_MS = 300;
 
 export const getUsualSwitchoverMs = ({ topology }: Partial<Pick<Spec, "topology">>): number =>
-  topology === "group" ? GROUP_SWITCHOVER_DOWNTIME_MS : SWITCHOVER_DOWNTIME_MS.usual;
+  topology === "group" ? GROUP_SWITCHOVER_DOWNTIME_MS : SWITCHOVER_DOWNTIME_MS;
 
 /** A member whose pod must be recreated, and the reason. */
 export interface OutdatedMember {

@@ -1,28 +1,22 @@
 /** Describes how long clients cannot write while a plan is executed. */
 import { INSTANCES_GROUP } from "../../api/kinds/members";
 import type { DefaultedMySQLClusterSpec, MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { findPlanStep, SWITCHOVER_DOWNTIME_MS, type ChangePlanStep } from "../../api/plan/plan";
+import { findPlanStep, type ChangePlanStep } from "../../api/plan/plan";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { estimateSwitchover } from "../common/switchoverEstimate";
-
-const formatSeconds = (ms: number): string => `${ms / 1_000} s`;
 
 function hasSwitchover(step: ChangePlanStep): boolean {
   if (step.do === "remove") return step.switchover;
   return "leaderUnknown" in step && (step.leaderUnknown || step.steps.some((one) => one.do === "switchover"));
 }
 
-/** Too few switchovers of a group have been measured to state an upper percentile. */
+/** Without a measurement from this cluster, the estimate is the benchmark's median, not an upper bound. */
 function describeSwitchover(
   topology: DefaultedMySQLClusterSpec["topology"],
   status: MySQLCluster["status"],
 ): string {
   const { duration, basis } = estimateSwitchover({ topology }, status);
-  const usual = `write downtime: ${duration} at the switchover`;
-  if (basis !== undefined) return `${usual}${basis}`;
-  return topology === "group"
-    ? usual
-    : `${usual}, rarely over ${formatSeconds(SWITCHOVER_DOWNTIME_MS.seldomOver)}`;
+  return `write downtime: ${duration} at the switchover${basis ?? ", longer under load or through a proxy"}`;
 }
 
 /** Returns one line for each cause of write downtime. */

@@ -38,6 +38,6 @@ test("the transaction size limit changes without a restart", () => {
 
 test("the plan of a group's restart does not quote the downtime of raft", () => {
   expect(describeChange({ innodb_page_cleaners: 2 })).toContain(
-    "plan: write downtime: about 0.3 s at the switchover",
+    "plan: write downtime: about 0.3 s at the switchover, longer under load or through a proxy",
   );
 });

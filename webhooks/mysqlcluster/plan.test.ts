@@ -8,7 +8,7 @@ import { describeClusterChange } from "./plan";
 import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { reviewClusterChange } from "./validate";
 
-const DOWNTIME = "plan: write downtime: about 0.1 s at the switchover, rarely over 0.3 s";
+const DOWNTIME = "plan: write downtime: about 0.1 s at the switchover, longer under load or through a proxy";
 
 describe("change plan", () => {
   const status = { primary: "shop-1" };
@@ -411,15 +411,11 @@ describe("change plan", () => {
   test("announces a write downtime that matches the benchmark", () => {
     const file = join(__dirname, "../../docs/figures/failover.json");
     const { rows } = JSON.parse(readFileSync(file, "utf8")) as {
-      rows: { row: string; p50: number; p99: number }[];
+      rows: { row: string; p50: number }[];
     };
     const measured = rows.find(({ row }) => row === "switchover");
     // Results vary between machines and runs, so a factor of two is allowed either way.
-    const ratios = [
-      SWITCHOVER_DOWNTIME_MS.usual / measured!.p50,
-      SWITCHOVER_DOWNTIME_MS.seldomOver / measured!.p99,
-    ];
-    for (const ratio of ratios) expect(Math.abs(Math.log2(ratio)), file).toBeLessThanOrEqual(1);
+    expect(Math.abs(Math.log2(SWITCHOVER_DOWNTIME_MS / measured!.p50)), file).toBeLessThanOrEqual(1);
   });
 
   test("is omitted for a rejected change and with the quiet annotation", () => {

@@ -33,7 +33,7 @@ test("plans the change regardless of how options are spelled", async () => {
   ).toEqual([
     "plan: online: config.max_connections 200 -> 300 on 3 instances",
     "plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)",
-    "plan: write downtime: about 0.1 s at the switchover, rarely over 0.3 s",
+    "plan: write downtime: about 0.1 s at the switchover, longer under load or through a proxy",
   ]);
 });
 
