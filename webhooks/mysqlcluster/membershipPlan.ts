@@ -26,7 +26,8 @@ export function describeMembershipChanges(
 ): ValidationProblem[] {
   const adds = steps.filter((step): step is AddStep => step.do === "add");
   const removes = steps.filter((step): step is RemoveStep => step.do === "remove");
-  const votes = { before: before ? countVoters(before) : 0, after: countVoters(after) };
+  // A new cluster has no number of voters that could change.
+  const votes = { before: countVoters(before ?? after), after: countVoters(after) };
   const voterChange = votes.before === votes.after ? "" : `; voters ${votes.before} -> ${votes.after}`;
   // The number of voters is shown once, on the last step that changes it.
   const lastVoterStep = adds.filter(affectsVoters).at(-1) ?? removes.filter(affectsVoters).at(-1);

@@ -402,7 +402,7 @@ describe("change plan", () => {
     const next = buildShopCluster({ readReplicas: [{ name: "reports" }] });
     expect(formatAdmissionWarnings(reviewClusterChange(next))).toEqual([]);
     expect(formatAdmissionWarnings(reviewClusterChange(next, undefined, { isDryRun: true }))).toEqual([
-      "plan: add: shop-0, shop-1, shop-2; voters 0 -> 3",
+      "plan: add: shop-0, shop-1, shop-2",
       "plan: add: shop-reports-0 (non-voting read replica)",
       "plan: service: shop-reports is created",
     ]);
