@@ -86,10 +86,12 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
   test("names and kills the idle transaction in front of an ALTER while no connection is left", async () => {
     const idle = await open("BEGIN", "SELECT * FROM t WHERE n = 4711");
     const alter = await block("ALTER TABLE t ADD note TEXT");
-    const readers = [];
+    const readers: Awaited<ReturnType<typeof block>>[] = [];
     while (connections.length < MAX_CONNECTIONS) readers.push(await block("SELECT n FROM t"));
     await expect(open()).rejects.toMatchObject({ errno: 1203 });
-    await waitUntil("the status", async () => (await primary.status()).rootBlocker !== undefined, 60_000);
+    const isWholeQueueCounted = async () =>
+      (await primary.status()).rootBlocker?.waiting === readers.length + 1;
+    await waitUntil("the status", isWholeQueueCounted);
     const status = await primary.status();
     expect(status.rootBlocker).toEqual({
       waiting: readers.length + 1,
