@@ -21,6 +21,9 @@ export function buildProxyDaemonSet(
     metadata,
     spec: {
       ...spec,
+      // With a delay, a surge update can stall: the DaemonSet controller keeps only its earliest timer, and so
+      // misses a later pod's becoming available. Clients stay on their node, so they need no pause between nodes.
+      minReadySeconds: 0,
       // A node keeps its old pod until the replacement is ready, so its clients always have a local proxy.
       updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: "10%", maxUnavailable: 0 } },
     },

@@ -66,8 +66,9 @@ const buildPod = (nodeName: string, metadata: object = {}, status?: object): Pod
 test("per-node proxies surge during updates, and are not confined to the members' nodes", async () => {
   const tolerations = [{ key: "database", operator: "Exists" }] as const;
   await w.createReadyCluster({ ...PER_NODE, pod: { nodeSelector: { pool: "database" }, tolerations } });
-  const { updateStrategy, template } = findDaemonSet()!.spec!;
+  const { updateStrategy, minReadySeconds, template } = findDaemonSet()!.spec!;
   expect(updateStrategy?.rollingUpdate).toEqual({ maxSurge: "10%", maxUnavailable: 0 });
+  expect(minReadySeconds).toBe(0);
   expect(template.spec?.nodeSelector).toEqual({ "kubernetes.io/os": "linux" });
   expect(template.spec?.tolerations).toEqual(tolerations);
   expect(template.metadata?.labels).toMatchObject(readService()!.selector!);

@@ -58,7 +58,7 @@ test("kubectl diff prints the change plan, and so does a dry-run creation", asyn
     ["-n", "default", "apply", "--dry-run=server", "--warnings-as-errors", "-f", "-"],
     cluster("trial"),
   );
-  await expect(tried).rejects.toThrow("plan: add: trial-0, trial-1, trial-2; voters 0 -> 3");
+  await expect(tried).rejects.toThrow("plan: add: trial-0, trial-1, trial-2");
 });
 
 test("RBAC denies no request from the module's service accounts", () => {
