@@ -124,8 +124,8 @@ spec:
                   minLength: 1
                   maxLength: 512
                   description: >-
-                    Path of the backup in the store, relative to the store's prefix. Defaults to a path derived from
-                    the cluster and backup IDs. Immutable. Not supported yet.
+                    Not supported yet: admission rejects it. The path is always derived from the cluster and backup
+                    IDs, and is shown in status.path. Immutable.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9_=.-]+(/[A-Za-z0-9_=.-]+)*$') && !self.matches('(^|/)[.][.]?(/|$)')
                       messageExpression: >-
@@ -143,10 +143,10 @@ spec:
                   type: string
                   enum: [full, differential, auto]
                   description: >-
-                    Type of a physical backup. full, the default, stores all data. differential stores only the pages
-                    that differ from the last full backup, and takes a full backup if there is no usable one. auto also
-                    takes a full backup when the last one is older than fullEvery, or when the latest differential
-                    backup exceeded half its size. Immutable.
+                    Type of a backup with method clone. full, the default, stores all data. differential stores only
+                    the pages that differ from the last full backup, and takes a full backup if there is no usable
+                    one. auto also takes a full backup when the last one is older than fullEvery, or when the latest
+                    differential backup exceeded half its size. Immutable.
                 fullEvery:
                   type: string
                   maxLength: 20
@@ -170,7 +170,7 @@ spec:
                   minItems: 1
                   maxItems: 128
                   x-kubernetes-list-type: set
-                  description: Databases to dump. Defaults to all databases. Immutable.
+                  description: Databases to back up with method dump. Defaults to all databases. Immutable.
                   items: { type: string, minLength: 1, maxLength: 64 }
                 deadline:
                   type: string
@@ -188,8 +188,9 @@ spec:
                   description: >-
                     Retention period, such as 30d. The object and its data are deleted this long after the backup
                     completes, unless it is the last complete backup of the cluster's current data or of a former
-                    history. never keeps the backup regardless of its schedule's retention. If unset, only the
-                    schedule's retention applies.
+                    history, or the point-in-time recovery window, a differential backup or a restore needs it. never
+                    keeps the backup regardless of its schedule's retention. If unset, only the schedule's retention
+                    applies.
                   x-kubernetes-validations:
                     - rule: self == 'never' || self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                       messageExpression: >-
@@ -241,7 +242,7 @@ spec:
                     total: { type: string, maxLength: 20, description: "Total bytes to process in the current step, such as 19.5Gi." }
                     rate: { type: string, maxLength: 24, description: "Throughput in bytes per second, such as 80Mi/s." }
                     left: { type: string, maxLength: 16, description: "Estimated time remaining for the current step, such as 3m." }
-                type: { type: string, enum: [full, differential], description: "Type of a physical backup. Absent for dumps, snapshots and backups taken before release 0.4.0." }
+                type: { type: string, enum: [full, differential], description: "Type of a physical backup. Absent for dumps and snapshots." }
                 base:
                   type: object
                   required: [name, path]

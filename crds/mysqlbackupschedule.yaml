@@ -77,8 +77,8 @@ spec:
                   minLength: 1
                   maxLength: 100
                   description: >-
-                    Schedule in cron format: minute, hour, day of month, month, day of week. For example, 30 2 * * *
-                    runs every day at 02:30.
+                    Schedule in numeric cron format: minute, hour, day of month, month, day of week. For example, 30 2
+                    * * * runs every day at 02:30.
                   x-kubernetes-validations:
                     # minute hour day month weekday; each a list of *, n, n-m, all with /step.
                     - rule: >-
@@ -125,9 +125,11 @@ spec:
                 keep:
                   type: object
                   description: >-
-                    Retention policy. A backup is kept if any field selects it; all others are deleted with their
-                    data. If unset, all backups are kept. The last successful backup, the last complete backup of each
-                    of the cluster's histories, and backups with expires: never are always kept.
+                    Retention policy, with at least one field. If unset, all backups are kept. Otherwise a backup is
+                    deleted with its data unless one of the fields selects it, or the cluster's point-in-time recovery
+                    window (backup.archive.keep), a differential backup or a restore needs it. The last successful
+                    backup, the last complete backup of each of the cluster's histories, and backups with expires:
+                    never are always kept.
                   x-kubernetes-validations:
                     # "for" is a CEL keyword, so Kubernetes 1.30 requires this escaped field name.
                     - rule: has(self.last) || has(self.__for__) || has(self.daily) || has(self.weekly) || has(self.monthly)
@@ -179,10 +181,10 @@ spec:
                       type: string
                       enum: [full, differential, auto]
                       description: >-
-                        Type of a physical backup. full, the default, stores all data. differential stores only the pages
-                        that differ from the last full backup, and takes a full backup if there is no usable one. auto also
-                        takes a full backup when the last one is older than fullEvery, or when the latest differential
-                        backup exceeded half its size.
+                        Type of a backup with method clone. full, the default, stores all data. differential stores
+                        only the pages that differ from the last full backup, and takes a full backup if there is no
+                        usable one. auto also takes a full backup when the last one is older than fullEvery, or when
+                        the latest differential backup exceeded half its size.
                     fullEvery:
                       type: string
                       maxLength: 20
@@ -206,7 +208,7 @@ spec:
                       minItems: 1
                       maxItems: 128
                       x-kubernetes-list-type: set
-                      description: Databases to dump. Defaults to all databases.
+                      description: Databases to back up with method dump. Defaults to all databases.
                       items: { type: string, minLength: 1, maxLength: 64 }
                     deadline:
                       type: string

@@ -47,7 +47,9 @@ spec:
             metadata: { type: object }
             spec:
               type: object
-              description: Location of the store and the namespaces that may use it.
+              description: >-
+                Location of the store and the namespaces that may use it. Set exactly one of s3, gcs, azure, pvc and
+                nfs.
               x-kubernetes-validations:
                 - rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) + (has(self.nfs) ? 1 : 0) == 1"
                   message: "requires exactly one of s3, gcs, azure, pvc, nfs; got none or several. Set exactly one."
@@ -74,7 +76,7 @@ spec:
                     - rule: "self.url.matches('^https?://[^ /@?#]+/?$')"
                       message: "spec.httpsProxy.url: must be an HTTP or HTTPS URL without a login or path. Use a value such as http://proxy.example.com:3128, and secretName for the login."
                   properties:
-                    url: { type: string, maxLength: 300, description: "URL of the proxy, such as http://proxy.example.com:3128." }
+                    url: { type: string, maxLength: 300, description: "URL of the proxy without a login or path, such as http://proxy.example.com:3128." }
                     secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret with the username and password for the proxy's Basic authentication." }
                     caSecretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret whose ca.crt is also trusted, for a proxy that inspects TLS or has an https URL." }
                 s3:
@@ -92,7 +94,9 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 63
-                      description: Storage class of new objects, such as STANDARD_IA. Defaults to the service's default class.
+                      description: >-
+                        Storage class of new objects, such as STANDARD_IA. It must allow immediate reads. Defaults to
+                        the service's default class.
                       x-kubernetes-validations:
                         - rule: "self != 'GLACIER' && self != 'DEEP_ARCHIVE'"
                           messageExpression: "'spec.s3.storageClass: must allow immediate reads; got ' + self + '. Use a class such as STANDARD_IA or GLACIER_IR.'"
@@ -118,17 +122,18 @@ spec:
                   type: object
                   required: [claimName]
                   description: >-
-                    A PersistentVolumeClaim in the same namespace that several pods can mount concurrently.
+                    A PersistentVolumeClaim in the same namespace. With ReadWriteOnce, the binary log archiver and the
+                    backup and restore Jobs all run on one node. A ReadWriteOncePod claim cannot hold the archive.
                   properties:
                     claimName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: Name of the PersistentVolumeClaim. }
-                    path: { type: string, maxLength: 1024, x-kubernetes-validations: [{ rule: "!self.startsWith('/') && !self.contains('..')", messageExpression: "'spec.pvc.path: must be a relative path; got ' + self + '. Use a value such as backups/shop.'" }], description: "Directory on the volume." }
+                    path: { type: string, maxLength: 1024, x-kubernetes-validations: [{ rule: "!self.startsWith('/') && !self.contains('..')", messageExpression: "'spec.pvc.path: must be a relative path; got ' + self + '. Use a value such as backups/shop.'" }], description: "Directory on the volume, as a relative path." }
                 nfs:
                   type: object
                   required: [server, path]
                   description: An NFS server.
                   properties:
                     server: { type: string, minLength: 1, maxLength: 253, description: Host name or address. }
-                    path: { type: string, minLength: 1, maxLength: 1024, x-kubernetes-validations: [{ rule: "self.startsWith('/')", messageExpression: "'spec.nfs.path: must begin with a slash; got ' + self + '. Use a value such as /exports/mysql.'" }], description: "Exported directory." }
+                    path: { type: string, minLength: 1, maxLength: 1024, x-kubernetes-validations: [{ rule: "self.startsWith('/')", messageExpression: "'spec.nfs.path: must begin with a slash; got ' + self + '. Use a value such as /exports/mysql.'" }], description: "Exported directory, as an absolute path." }
                 allowedNamespaces:
                   type: array
                   maxItems: 256
@@ -136,7 +141,7 @@ spec:
                   description: >-
                     Other namespaces whose clusters may use this store, or ["*"] for all. The store's credentials are
                     copied there for the backup Jobs, so anyone who can read Secrets in those namespaces can read the
-                    entire store.
+                    entire store. A pvc store cannot be shared.
                   items: { type: string, minLength: 1, maxLength: 63 }
             status:
               type: object

@@ -159,7 +159,8 @@ spec:
                   description: >-
                     Replication topology. raft uses semi-synchronous replication, and the agents in the pods elect the
                     primary; no acknowledged commit is lost. async elects in the same way, but commits do not wait for
-                    a replica, so a failover can lose the latest commits. group uses Group Replication.
+                    a replica, so a failover can lose the latest commits. group uses Group Replication. A cluster can
+                    change between raft and async, but not to or from group.
                   x-kubernetes-validations:
                     - rule: self == oldSelf || (self != 'group' && oldSelf != 'group')
                       messageExpression: >-
@@ -324,8 +325,8 @@ spec:
                       maxLength: 20
                       default: 10Gi
                       description: >-
-                        Size of each volume. Volumes are expanded online if their StorageClass allows it. They cannot
-                        shrink.
+                        Size of each volume. Volumes are expanded online if their StorageClass allows it. A smaller
+                        size requires the annotation porpoise.dev/allow: shrink, and rebuilds the instances.
                       x-kubernetes-validations:
                         # The comparisons test for a first digit of 1 to 9. A pattern exceeds Kubernetes 1.30's cost limit.
                         - rule: &volumeSizeRule "type(self) == int ? self > 0 : isQuantity(self) && self >= '1' && self < ':' && !self.endsWith('m')"
@@ -423,7 +424,7 @@ spec:
                       required: [name]
                       description: >-
                         VolumeSnapshot of a MySQL data volume from which the first instance's volume is created. The
-                        other instances clone the first. Immutable.
+                        other instances clone the first. It cannot be combined with emptyDir. Immutable.
                       properties:
                         kind:
                           {
@@ -534,7 +535,7 @@ spec:
                           minLength: 1,
                           maxLength: 253,
                           x-kubernetes-validations: *objectName,
-                          description: "Name of a Secret in the same namespace.",
+                          description: "Name of a Secret in the same namespace, instead of configMap.",
                         }
                       key:
                         &fileKey {
@@ -588,14 +589,14 @@ spec:
                       default: true
                       description: >-
                         Set to false to disable automatic failover. The primary then changes only by a manual
-                        switchover.
+                        switchover. Group Replication always fails over automatically.
                     catchUpDelay:
                       type: string
                       maxLength: 20
                       description: >-
                         Delay added to each commit while a voting replica lags by more than 500 ms, so that it can
                         catch up. 0ms disables write throttling. If unset, write throughput is reduced by up to half,
-                        for at most 30 s after a voter rejoins.
+                        for at most 30 s after a voter rejoins. Not available with topology group.
                       x-kubernetes-validations:
                         - rule: self.matches('^([1-9]?[0-9]|100)ms$')
                           messageExpression: >-
@@ -606,7 +607,7 @@ spec:
                       description: >-
                         How long the primary keeps serving while its node is being drained, so that the switchover
                         happens after other pods have moved. Defaults to 15s. Set 0s if a drained node can disappear
-                        within a minute.
+                        within a minute. Not available with topology group.
                       x-kubernetes-validations:
                         - rule: self.matches('^([1-5]?[0-9]|60)s$')
                           messageExpression: >-
@@ -616,10 +617,10 @@ spec:
                       enum: [process, disk]
                       default: process
                       description: >-
-                        What a replica guarantees when it acknowledges a commit. process: it has received the
-                        transaction, which survives the failure of any one process or node. disk: it has also synced
-                        the transaction to disk, which survives a simultaneous power loss on all nodes and costs one
-                        disk write per commit.
+                        When a replica acknowledges a commit. With process, it acknowledges once it has received the
+                        transaction, without syncing it to disk; the commit survives the failure of any one process or
+                        node. With disk, it syncs first, which costs one disk write per commit; the commit then also
+                        survives if all nodes lose power at once and the primary's volume is lost.
                     onDivergence:
                       type: string
                       enum: [quarantine, rebuild]
@@ -634,7 +635,7 @@ spec:
                       description: >-
                         Enables automatic replacement. A member gets a new volume and pod once its node has been lost
                         for this time, or as soon as its data is corrupt. Its old volume is deleted. By default,
-                        members are replaced only on request.
+                        members are replaced only on request. Not available with topology group.
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,3}(m|h)$')
                           messageExpression: >-
@@ -645,7 +646,7 @@ spec:
                       description: >-
                         Makes each commit wait for an acknowledgement from outside the primary's zone, so that losing
                         a zone loses no commit. While no other zone is available, preferred allows writes and required
-                        blocks them.
+                        blocks them. Requires topology raft.
                     wait:
                       type: string
                       maxLength: 6
@@ -695,7 +696,7 @@ spec:
                             type: string,
                             enum: [ClusterIP, NodePort, LoadBalancer],
                             default: ClusterIP,
-                            description: "Service type: ClusterIP, NodePort or LoadBalancer.",
+                            description: "Type of the Service.",
                           }
                         annotations: &serviceAnnotations
                           type: object
@@ -728,7 +729,7 @@ spec:
                             type: string,
                             minLength: 1,
                             maxLength: 317,
-                            description: "Load balancer implementation that handles the Service.",
+                            description: "Load balancer implementation that handles the Service, for type LoadBalancer.",
                           }
                         sourceRanges: &serviceSources
                           type: array
@@ -786,7 +787,7 @@ spec:
                             type: string,
                             enum: [ClusterIP, NodePort, LoadBalancer],
                             default: ClusterIP,
-                            description: "Service type: ClusterIP, NodePort or LoadBalancer.",
+                            description: "Type of the Service.",
                           }
                         annotations: *serviceAnnotations
                         labels: *serviceLabels
@@ -812,7 +813,7 @@ spec:
                             type: string,
                             enum: [ClusterIP, NodePort, LoadBalancer],
                             default: ClusterIP,
-                            description: "Service type: ClusterIP, NodePort or LoadBalancer.",
+                            description: "Type of the Service.",
                           }
                         annotations: *serviceAnnotations
                         labels: *serviceLabels
@@ -835,7 +836,7 @@ spec:
                             type: string,
                             enum: [ClusterIP, NodePort, LoadBalancer],
                             default: ClusterIP,
-                            description: "Service type: ClusterIP, NodePort or LoadBalancer.",
+                            description: "Type of the Service.",
                           }
                         annotations: *serviceAnnotations
                         labels: *serviceLabels
@@ -1006,7 +1007,7 @@ spec:
                       &podContainerSecurityContext {
                         type: object,
                         x-kubernetes-preserve-unknown-fields: true,
-                        description: "Security context of the MySQL container. Each field overrides Porpoise's default.",
+                        description: "Security context of the pod's main container. Each field overrides Porpoise's default.",
                       }
                     terminationGracePeriodSeconds:
                       type: integer
@@ -1019,7 +1020,7 @@ spec:
                     env: &podEnv
                       type: array
                       maxItems: 64
-                      description: Environment variables of the MySQL container.
+                      description: Environment variables of the pod's main container.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [name]
                       items:
@@ -1037,7 +1038,7 @@ spec:
                       type: array
                       maxItems: 16
                       description: >-
-                        ConfigMaps and Secrets whose keys become environment variables of the MySQL container.
+                        ConfigMaps and Secrets whose keys become environment variables of the pod's main container.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -1077,7 +1078,7 @@ spec:
                     volumeMounts: &podVolumeMounts
                       type: array
                       maxItems: 32
-                      description: Additional volume mounts of the MySQL container.
+                      description: Additional volume mounts of the pod's main container.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [mountPath]
                       items:
@@ -1102,7 +1103,7 @@ spec:
                       }
                     lifecycle: &podLifecycle
                       type: object
-                      description: Lifecycle hooks (postStart and preStop) of the MySQL container.
+                      description: Lifecycle hooks (postStart and preStop) of the pod's main container.
                       properties:
                         postStart:
                           {
@@ -1120,7 +1121,8 @@ spec:
                   type: object
                   description: >-
                     Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It
-                    runs no MySQL and needs its own failure domain and a few megabytes of storage.
+                    runs no MySQL and needs its own failure domain and a few megabytes of storage. Not available with
+                    topology group.
                   properties:
                     pod:
                       type: object
@@ -1171,7 +1173,8 @@ spec:
                   type: array
                   maxItems: 6
                   description: >-
-                    Pools of read replicas. They do not vote, do not acknowledge commits and never become primary.
+                    Pools of read replicas. They do not vote, do not acknowledge commits and never become primary. Not
+                    available with topology group.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
@@ -1182,7 +1185,9 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 15
-                        description: "Name of the pool: its instances are <cluster>-<name>-<n>, its Service is <cluster>-<name>."
+                        description: >-
+                          Name of the pool: its instances are <cluster>-<name>-<n>, its Service is <cluster>-<name>.
+                          The names primary, replicas, instances, proxy and witness are reserved.
                         x-kubernetes-validations:
                           - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                             messageExpression: >-
@@ -1229,9 +1234,7 @@ spec:
                                 x-kubernetes-int-or-string: true
                                 anyOf: [{ type: integer }, { type: string }]
                                 maxLength: 20
-                                description: >-
-                                  Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data
-                                  volume.
+                                description: Ephemeral storage on the node, such as 2Gi.
                                 x-kubernetes-validations:
                                   - rule: *bytes
                                     messageExpression: >-
@@ -1248,7 +1251,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{ type: integer }, { type: string }]
                             maxLength: 20
-                            description: Size of each volume. Immutable in this release.
+                            description: Size of each volume. It can be changed in the same way as spec.storage.size.
                             x-kubernetes-validations:
                               - rule: *volumeSizeRule
                                 messageExpression: >-
@@ -1258,7 +1261,8 @@ spec:
                             minLength: 1
                             maxLength: 253
                             x-kubernetes-validations: *objectName
-                            description: StorageClass of the volumes. Immutable in this release.
+                            description: >-
+                              StorageClass of the volumes. A change replaces the pool's volumes one at a time.
                       pod:
                         type: object
                         description: Settings of the pool's pods. Unset fields are inherited from spec.pod.
@@ -1271,7 +1275,7 @@ spec:
                             {
                               type: string,
                               enum: [ClusterIP, NodePort, LoadBalancer],
-                              description: "Service type: ClusterIP, NodePort or LoadBalancer. Defaults to ClusterIP.",
+                              description: "Type of the Service. Defaults to ClusterIP.",
                             }
                           annotations: *serviceAnnotations
                           labels: *serviceLabels
@@ -1386,7 +1390,8 @@ spec:
                       maxLength: 6
                       default: 0s
                       description: >-
-                        How long all instances must have been ready before the next one is restarted, such as 5m.
+                        Pause between the restarts of a rolling update: all instances must have been ready for this
+                        long, such as 5m, before the next one is restarted.
                       x-kubernetes-validations:
                         - rule: self.matches('^(0|[1-9][0-9]{0,3})(s|m|h)$')
                           messageExpression: >-
@@ -1396,9 +1401,10 @@ spec:
                       enum: [lazy, window, now]
                       default: lazy
                       description: >-
-                        When the agents in running pods are updated after a Porpoise upgrade. lazy: when a pod
-                        restarts for another reason. now: immediately, one at a time, with one switchover and without
-                        restarting MySQL. window: like now, but during a maintenance window.
+                        When the agents in running pods are replaced after a Porpoise upgrade. With lazy, a pod keeps
+                        its old agent, and lacks the new release's fixes, until it restarts for another reason. With
+                        now, the agents are replaced immediately, one at a time, with one switchover and without
+                        restarting MySQL. window does the same during one of maintenance.windows, which must be set.
                 proxy:
                   type: object
                   description: >-
@@ -1553,7 +1559,7 @@ spec:
                               messageExpression: "'spec.tls.secretName: must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'",
                             },
                           ],
-                        description: "Name of a Secret with your own certificate: tls.crt (with its chain), tls.key and, unless a public CA signed it, ca.crt. Setting this field for the first time causes a rolling restart.",
+                        description: "Name of a Secret with your own certificate: tls.crt (with its chain), tls.key and, unless a public CA signed it, ca.crt. It cannot be combined with issuer. Setting this field for the first time causes a rolling restart.",
                       }
                     sans:
                       type: array
@@ -1612,8 +1618,8 @@ spec:
                       type: string
                       maxLength: 32
                       description: >-
-                        Symbols that generated passwords may contain in addition to letters and digits. Defaults to -
-                        and _.
+                        Symbols that generated passwords may contain in addition to letters and digits. Choose from
+                        !#%&*+,./:;<=>?@^_~-. Defaults to - and _.
                       x-kubernetes-validations:
                         - rule: self.matches('^[!#%&*+,./:;<=>?@^_~-]*$')
                           messageExpression: >-
@@ -1727,8 +1733,8 @@ spec:
                 bootstrap:
                   type: object
                   description: >-
-                    Initial data of a new cluster. Defaults to an empty database named app, owned by the account app.
-                    init is immutable.
+                    Initial data of a new cluster: exactly one of init, restore and clone. Defaults to an empty
+                    database named app, owned by the account app. init is immutable.
                   x-kubernetes-validations:
                     - rule: has(self.init) == has(oldSelf.init) && (!has(self.init) || self.init == oldSelf.init)
                       fieldPath: .init
@@ -1783,14 +1789,14 @@ spec:
                           {
                             type: boolean,
                             default: false,
-                            description: "Has no effect: every cluster has the time zone tables, so named zones such as Europe/Berlin always work.",
+                            description: "Accepted, but has no effect. Every cluster has the time zone tables, so named zones such as Europe/Berlin always work.",
                           }
                         sqlFrom:
                           type: array
                           maxItems: 8
                           description: >-
                             SQL files to load into the first instance, in order. They may be plain text or compressed
-                            with gzip or zstd.
+                            with gzip or zstd. Each entry sets configMap, secret, or store and path.
                           x-kubernetes-list-type: atomic
                           x-kubernetes-validations:
                             - rule: self.all(one, !has(one.store) || self.all(other, !has(other.store) || other.store == one.store))
@@ -1808,7 +1814,7 @@ spec:
                                   type: string,
                                   minLength: 1,
                                   maxLength: 63,
-                                  description: "Name of a store in backup.stores, for SQL files that are too large for a ConfigMap.",
+                                  description: "Name of a store in backup.stores, for SQL files that are too large for a ConfigMap. All entries must use the same store.",
                                 }
                               path:
                                 {
@@ -1827,9 +1833,9 @@ spec:
                     restore:
                       type: object
                       description: >-
-                        Restores a backup into the first instance, which the other instances then clone. Once the
-                        cluster has its data, this field may be changed or removed; that has an effect only if the
-                        cluster is re-created.
+                        Restores a backup into the first instance, which the other instances then clone. Set either
+                        backup, or store and path. Once the cluster has its data, this field may be changed or
+                        removed; that has an effect only if the cluster is re-created.
                       x-kubernetes-validations:
                         - rule: "has(self.backup) != (has(self.store) || has(self.path)) && has(self.store) == has(self.path)"
                           message: >-
@@ -1861,8 +1867,8 @@ spec:
                         to:
                           type: object
                           description: >-
-                            Point-in-time recovery target, up to which archived binary logs are replayed. If unset,
-                            only the backup is restored.
+                            Point-in-time recovery target, up to which archived binary logs are replayed. Set exactly
+                            one of its fields. If unset, only the backup is restored.
                           x-kubernetes-validations:
                             - rule: "(has(self.time) ? 1 : 0) + (has(self.gtid) ? 1 : 0) + (has(self.beforeGtid) ? 1 : 0) + (has(self.latest) ? 1 : 0) == 1"
                               message: "spec.bootstrap.restore.to: requires exactly one of time, gtid, beforeGtid, latest; got none or several. Set exactly one."
@@ -1941,7 +1947,7 @@ spec:
                           type: array
                           minItems: 1
                           maxItems: 16
-                          description: Addresses of external source servers. Mutually exclusive with cluster.
+                          description: Addresses of external source servers, instead of cluster. Requires secretName.
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
@@ -2067,7 +2073,7 @@ spec:
                   type: object
                   description: >-
                     Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving
-                    replicaOf from one cluster to the other switches the writer; a promote operation does this in one
+                    replicaOf from one cluster to the other swaps their roles; a promote operation does this in one
                     step. With endpoints and no clusterId, the cluster copies an external server and replicates from
                     it until it is promoted.
                   x-kubernetes-validations:
@@ -2114,7 +2120,9 @@ spec:
                     stores:
                       type: array
                       maxItems: 8
-                      description: Backup stores. The first is the default.
+                      description: >-
+                        Backup stores. The first is the default. Each sets exactly one of s3, gcs, azure, pvc, nfs and
+                        ref.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [name]
                       items:
@@ -2178,7 +2186,8 @@ spec:
                           ref:
                             type: object
                             required: [name]
-                            description: Reference to a shared MySQLBackupStore.
+                            description: >-
+                              Reference to a shared MySQLBackupStore. It cannot be combined with secretName.
                             properties:
                               name:
                                 {
@@ -2205,7 +2214,7 @@ spec:
                               - rule: "self.url.matches('^https?://[^ /@?#]+/?$')"
                                 message: "spec.backup.stores.httpsProxy.url: must be an HTTP or HTTPS URL without a login or path. Use a value such as http://proxy.example.com:3128, and secretName for the login."
                             properties:
-                              url: { type: string, maxLength: 300, description: "URL of the proxy, such as http://proxy.example.com:3128." }
+                              url: { type: string, maxLength: 300, description: "URL of the proxy without a login or path, such as http://proxy.example.com:3128." }
                               secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret with the username and password for the proxy's Basic authentication." }
                               caSecretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "Name of a Secret whose ca.crt is also trusted, for a proxy that inspects TLS or has an https URL." }
                           s3:
@@ -2253,7 +2262,9 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 63
-                                description: Storage class of new objects, such as STANDARD_IA. Defaults to the service's default class.
+                                description: >-
+                                  Storage class of new objects, such as STANDARD_IA. It must allow immediate reads.
+                                  Defaults to the service's default class.
                                 x-kubernetes-validations:
                                   - rule: "self != 'GLACIER' && self != 'DEEP_ARCHIVE'"
                                     messageExpression: "'spec.backup.stores.s3.storageClass: must allow immediate reads; got ' + self + '. Use a class such as STANDARD_IA or GLACIER_IR.'"
@@ -2305,7 +2316,9 @@ spec:
                             type: object
                             required: [claimName]
                             description: >-
-                              A PersistentVolumeClaim in the same namespace that several pods can mount concurrently.
+                              A PersistentVolumeClaim in the same namespace. With ReadWriteOnce, the binary log
+                              archiver and the backup and restore Jobs all run on one node. A ReadWriteOncePod claim
+                              cannot hold the archive.
                             properties:
                               claimName:
                                 {
@@ -2326,7 +2339,7 @@ spec:
                                         messageExpression: "'spec.backup.stores.pvc.path: must be a relative path; got ' + self + '. Use a value such as backups/shop.'",
                                       },
                                     ],
-                                  description: "Directory on the volume.",
+                                  description: "Directory on the volume, as a relative path.",
                                 }
                           nfs:
                             type: object
@@ -2352,7 +2365,7 @@ spec:
                                         messageExpression: "'spec.backup.stores.nfs.path: must begin with a slash; got ' + self + '. Use a value such as /exports/mysql.'",
                                       },
                                     ],
-                                  description: "Exported directory.",
+                                  description: "Exported directory, as an absolute path.",
                                 }
                     archive:
                       type: object
@@ -2399,7 +2412,7 @@ spec:
                                 },
                               ],
                             default: 7d,
-                            description: "Length of the point-in-time recovery window.",
+                            description: "Length of the point-in-time recovery window. Nothing can be restored until the first backup has completed.",
                           }
                     from:
                       {
@@ -2449,7 +2462,7 @@ spec:
                               messageExpression: "'spec.backup.rateLimit: must be a size; got ' + self + '. Use a value such as 100Mi.'",
                             },
                           ],
-                        description: "Maximum bytes per second that a backup reads and uploads, such as 100Mi. If unset, only the clone step is limited: to 64Mi from a replica and 32Mi from the primary.",
+                        description: "Maximum bytes per second that a backup reads and uploads, such as 100Mi. It also limits restores. If unset, only the clone step is limited: to 64Mi from a replica and 32Mi from the primary.",
                       }
                     parallel:
                       {
@@ -2482,7 +2495,7 @@ spec:
                                   messageExpression: "'spec.backup.scratch.size: must be a size; got ' + self + '. Use a value such as 100Gi.'",
                                 },
                               ],
-                            description: "Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data.",
+                            description: "Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data, and at least 2Gi.",
                           }
                         storageClass:
                           {
@@ -2499,7 +2512,7 @@ spec:
                         pod:
                           {
                             type: object,
-                            description: "Settings of the Jobs' pods. Unset fields are inherited from spec.pod.",
+                            description: "Settings of the Jobs' pods. If unset, nodeSelector, tolerations, priorityClassName, schedulerName, runtimeClassName, dnsConfig and securityContext are inherited from spec.pod.",
                             properties: *podPart,
                           }
                         deadline:
@@ -2516,12 +2529,14 @@ spec:
                             format: int32,
                             minimum: 0,
                             maximum: 20,
-                            description: "Number of retries for a failed backup, with exponential backoff.",
+                            description: "Number of retries for a failed backup, with exponential backoff. Defaults to 0.",
                           }
                         memoryLimit:
                           type: string
                           maxLength: 20
-                          description: Raises the memory limit of backup and restore Jobs to this size, such as 8Gi. It never lowers a limit.
+                          description: >-
+                            Raises the memory limit of backup and restore Jobs to this whole number of Mi or Gi, such
+                            as 8Gi. It never lowers a limit.
                           x-kubernetes-validations:
                             - rule: self.matches('^[1-9][0-9]{0,5}[MG]i?$')
                               messageExpression: >-
@@ -2594,7 +2609,9 @@ spec:
                           x-kubernetes-validations:
                             - rule: "self.matches('^https?://[^#{} ]+$')"
                               message: "spec.monitoring.alerts.runbookUrl: must be an HTTP or HTTPS URL without an anchor, braces or spaces. Use a value such as https://wiki.example.com/runbooks."
-                          description: URL of your copy of the runbooks page. Each alert's runbook_url adds its own anchor.
+                          description: >-
+                            URL of your copy of the runbooks page, without an anchor. Each alert's runbook_url adds
+                            its own anchor.
                     queriesFrom:
                       type: array
                       maxItems: 8
@@ -2633,7 +2650,7 @@ spec:
                             type: string,
                             maxLength: 8,
                             default: 1s,
-                            description: "Execution time above which a statement is logged.",
+                            description: "Threshold of the slow query log: a statement is logged if it runs for longer than this.",
                             x-kubernetes-validations:
                               [
                                 {
@@ -2658,7 +2675,7 @@ spec:
                       {
                         type: boolean,
                         default: false,
-                        description: "If true, logged statements include their literal values, which may be sensitive.",
+                        description: "If true, logged statements include their literal values, which exposes your data to anyone who can read the logs. Otherwise the values are replaced with placeholders.",
                       }
                     format:
                       {
@@ -2669,7 +2686,7 @@ spec:
                     resources:
                       {
                         type: object,
-                        description: "Not needed, because no separate container collects the logs.",
+                        description: "Do not set this field. Admission rejects any request or limit in it, because no separate container collects the logs.",
                         properties: *partResources,
                       }
                 networkPolicy:
@@ -2726,18 +2743,22 @@ spec:
                       maximum: 9
                       default: 1
                       description: >-
-                        Number of voting instances that may be evicted concurrently. It does not apply to clusters
-                        with one or two instances, whose nodes could otherwise never be drained. 0 blocks all
-                        evictions, regardless of cluster size.
+                        Number of voters that may be evicted concurrently. It does not apply to clusters with fewer
+                        than three voters, whose nodes could otherwise never be drained. 0 blocks all evictions,
+                        regardless of cluster size.
                 maintenance:
                   type: object
-                  description: Maintenance windows and scheduled running hours.
+                  description: >-
+                    Maintenance windows (windows), and a schedule that stops and starts the cluster (hours).
                   properties:
                     windows:
                       type: array
                       minItems: 1
                       maxItems: 8
-                      description: Maintenance windows, during which disruptions are acceptable.
+                      description: >-
+                        Maintenance windows. The cluster keeps running outside them. A window delays nothing by
+                        itself: it applies only with restarts: window, upgrade: patch, update.agent: window, or an
+                        operation with at: window.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -2775,9 +2796,10 @@ spec:
                       minItems: 1
                       maxItems: 8
                       description: >-
-                        Running hours. The cluster is stopped at the end of each period and started at the beginning
-                        of the next. A manual change to stopped lasts until then. If unset, the cluster runs
-                        continuously.
+                        The hours during which the cluster runs. It is stopped outside them, so use windows for
+                        maintenance windows. The cluster is stopped when a period ends and started when the next
+                        begins. A cluster that you start manually runs until a period next ends, and one that you stop
+                        manually stays stopped. If unset, the cluster runs continuously.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -2815,14 +2837,14 @@ spec:
                         type: string,
                         enum: [now, window],
                         default: now,
-                        description: "When changes that require a restart are applied: immediately, or during a maintenance window.",
+                        description: "When changes that require a restart are applied: immediately, or during one of the windows, which must then be set.",
                       }
                     upgrade:
                       {
                         type: string,
                         enum: [none, patch],
                         default: none,
-                        description: "Set to patch to upgrade automatically to new patch versions of the same series during a maintenance window. The versions come from the image catalog or from the Porpoise release.",
+                        description: "Set to patch to upgrade automatically to new patch versions of the same series during one of the windows, which must then be set. The versions come from the image catalog or from the Porpoise release.",
                       }
                 stopped:
                   type: boolean
@@ -2833,7 +2855,9 @@ spec:
                 readOnly:
                   type: boolean
                   default: false
-                  description: If true, clients can read but not write. Applying the change causes a switchover.
+                  description: >-
+                    If true, clients can read but not write. Applying the change causes a switchover, or a pod restart
+                    if there is only one instance.
                 deletion:
                   type: object
                   default: {}
@@ -2879,8 +2903,8 @@ spec:
                   description: >-
                     Other namespaces that have the same access as the cluster's own namespace, or "*" for all. In
                     addition to what allowedNamespaces permits, they may use global privileges, roles, adopt,
-                    restores, replica clusters, clones, and operations that choose an image, reconfigure, promote or
-                    accept data loss.
+                    restores, replica clusters, clones, and operations that choose an image, reconfigure, promote,
+                    skip a transaction or accept data loss.
                   x-kubernetes-list-type: set
                   items: { type: string, minLength: 1, maxLength: 63 }
                 inheritedMetadata:
@@ -2991,7 +3015,7 @@ spec:
                   {
                     type: string,
                     maxLength: 64,
-                    description: "Commit mode that the primary reports when it does not use semi-synchronous replication: lossy, or certified by Group Replication with the given number of writers.",
+                    description: "How commits are replicated, if not semi-synchronously: \"lossy: asynchronous replication\", or \"certified by the group\" with the number of writers if there are several. Absent with topology raft.",
                   }
                 version: { type: string, maxLength: 64, description: "Running MySQL version." }
                 image: { type: string, maxLength: 512, description: "Running MySQL image." }
@@ -3068,7 +3092,7 @@ spec:
                         description: Start of a planned restart. Absent once the member is healthy again.
                       lastEnd:
                         type: object
-                        description: The last unexpected exit of mysqld.
+                        description: The last unexpected exit of mysqld, such as a crash or an OOM kill.
                         properties:
                           at: { type: string, maxLength: 40, description: "Time at which the exit occurred or was detected." }
                           reason: { type: string, maxLength: 64, description: "OutOfMemory after an OOM kill. Otherwise absent." }
@@ -3137,9 +3161,9 @@ spec:
                         {
                           type: string,
                           maxLength: 32,
-                          description: "Desired size, as determined by the spec, autoGrow or a manual expansion.",
+                          description: "Size that the volume should have, as determined by the spec, autoGrow or a manual expansion.",
                         }
-                      has: { type: string, maxLength: 32, description: "Actual size." }
+                      has: { type: string, maxLength: 32, description: "Current capacity of the volume." }
                       storageClass: { type: string, maxLength: 253, description: "StorageClass of the volume." }
                       waitsFor:
                         {
@@ -3385,8 +3409,8 @@ spec:
                   type: string
                   maxLength: 32
                   description: >-
-                    MySQL account with which replica clusters and clones read this cluster. Absent until an agent of release 0.4.0
-                    or later has been the primary; until then they use the members' replication account.
+                    MySQL account with which replica clusters and clones read this cluster. While it is absent, they
+                    use the members' replication account.
                 access:
                   type: object
                   description: Access to clusters in other namespaces.
@@ -3412,11 +3436,11 @@ spec:
                           approvedBy:
                             type: string
                             maxLength: 256
-                            description: The user who could edit both clusters. Absent if the relationship predates release 0.4.0.
+                            description: The user who could edit both clusters, if recorded.
                           approvedAt:
                             type: string
                             format: date-time
-                            description: Time of the approval. Absent if it was given by release 0.4.0 or earlier.
+                            description: Time of the approval, if recorded.
                           clusterId:
                             type: string
                             maxLength: 64
@@ -3477,7 +3501,7 @@ spec:
                       {
                         type: string,
                         maxLength: 1024,
-                        description: "Transactions that were discarded from this cluster after a forced promotion of the other cluster, and where they are saved.",
+                        description: "Transactions that this cluster discarded in order to rejoin after a forced promotion of the other cluster, and where they are saved.",
                       }
                 effective:
                   type: object

@@ -89,7 +89,10 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 64
-                  description: Name of the database in MySQL. Defaults to metadata.name. Immutable.
+                  description: >-
+                    Name of the database in MySQL: up to 64 letters, digits, _, - and $. The names mysql, sys,
+                    information_schema, performance_schema and porpoise* are reserved. Defaults to metadata.name.
+                    Immutable.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9_$-]+$')
                       messageExpression: >-

@@ -189,7 +189,7 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 32
-                  description: Name of the MySQLCluster. Immutable, like all fields except cancel and ttl.
+                  description: Name of the MySQLCluster.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       messageExpression: >-
@@ -227,7 +227,8 @@ spec:
                   description: >-
                     Operation type. For example, switchover changes the primary, restart restarts instances one at a
                     time, rebuild replaces an instance's data, stop removes all pods and start re-creates them.
-                    Parameters go in the field that has the type's name.
+                    Parameters go in the field that has the type's name, which is required for failover, rebuild,
+                    upgrade, reconfigure, rotate, fence, unfence and skip.
                 switchover:
                   type: object
                   description: Parameters of a switchover operation.
@@ -293,7 +294,7 @@ spec:
                       {
                         type: boolean,
                         default: false,
-                        description: "Set to true to discard the instance's data even if it has transactions that no other instance has.",
+                        description: "Set to true to rebuild an instance that has errant transactions, which no other instance has. Those transactions are lost. It corresponds to acceptDataLoss in other operations.",
                       }
                 upgrade:
                   type: object
@@ -478,7 +479,7 @@ spec:
                   type: boolean
                   description: >-
                     Set to true to cancel the operation. A queued operation never starts, and a running one stops at
-                    the next safe point.
+                    the next safe point. A cancellation cannot be reverted.
             status:
               type: object
               description: Observed state of the operation. Read-only.

@@ -48,7 +48,9 @@ spec:
             spec:
               type: object
               required: [cluster]
-              description: Source and target of the restore. Only conclude can be changed after creation.
+              description: >-
+                Source and target of the restore. The source is backup, store with path, or followed. Only conclude
+                can be changed after creation.
               x-kubernetes-validations:
                 - rule: self.cluster == oldSelf.cluster
                   fieldPath: .cluster
@@ -129,7 +131,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   description: >-
                     Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace
-                    must list this namespace in allowedNamespaces. Immutable.
+                    must list this namespace in trustedNamespaces. Immutable.
                 backup:
                   type: string
                   minLength: 1
@@ -139,8 +141,9 @@ spec:
                 followed:
                   type: boolean
                   description: >-
-                    If true, the data is cloned from the cluster's replication source (replicaOf) instead of a backup.
-                    Immutable.
+                    Set to true to replace a replica cluster's data with a new clone of the cluster that it replicates
+                    from, instead of restoring a backup. It cannot be combined with to, databases, tables or
+                    skipGtids, and the restore cannot be reverted. Immutable.
                 store:
                   type: string
                   minLength: 1
@@ -160,8 +163,8 @@ spec:
                 to:
                   type: object
                   description: >-
-                    Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the
-                    backup is restored. Immutable.
+                    Point-in-time recovery target, up to which archived binary logs are replayed. Set exactly one of
+                    its fields. If unset, only the backup is restored. Immutable.
                   x-kubernetes-validations:
                     - rule: "(has(self.time) ? 1 : 0) + (has(self.gtid) ? 1 : 0) + (has(self.beforeGtid) ? 1 : 0) + (has(self.latest) ? 1 : 0) == 1"
                       messageExpression: >-
@@ -170,7 +173,9 @@ spec:
                     time:
                       type: string
                       maxLength: 40
-                      description: Recovers all transactions committed up to this time, such as 2026-11-13T02:30Z.
+                      description: >-
+                        Recovers all transactions committed up to this time, which must include its zone, such as
+                        2026-11-13T02:30Z.
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9]([.][0-9]{1,6})?)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$')
                           messageExpression: >-
@@ -217,7 +222,7 @@ spec:
                   x-kubernetes-list-map-keys: [database, name]
                   description: >-
                     Tables to restore. They replace the current tables unless into is set. Other tables remain online
-                    and unchanged. Immutable.
+                    and unchanged. It cannot be combined with databases. Immutable.
                   items:
                     type: object
                     required: [database, name]
@@ -249,8 +254,10 @@ spec:
                   type: string
                   enum: [accept, revert]
                   description: >-
-                    Set this field in phase AwaitingConclusion, after you have checked the restored data. accept
-                    deletes the previous data, and revert switches back to it.
+                    Your decision on a finished restore. Set it in phase AwaitingConclusion, after you have checked
+                    the restored data. accept keeps the restored data and deletes the previous data. revert switches
+                    back to the previous data, and discards the writes to the restored data. With into, accept keeps
+                    the copies and revert drops them. It cannot be changed once it is set.
             status:
               type: object
               description: Observed state of the restore. Read-only.

@@ -90,7 +90,9 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 32
-                  description: Name of the account in MySQL. Defaults to metadata.name. Immutable.
+                  description: >-
+                    Name of the account in MySQL: up to 32 letters, digits, dots, _, - and $. The names root, mysql.*
+                    and porpoise* are reserved. Defaults to metadata.name. Immutable.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9_][A-Za-z0-9_.$-]*$')
                       messageExpression: >-
@@ -146,7 +148,9 @@ spec:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: Privileges of the account. All other privileges are revoked.
+                  description: >-
+                    Privileges of the account. All other privileges are revoked. Each entry sets either privileges or
+                    preset.
                   items:
                     type: object
                     required: [scope]
@@ -202,7 +206,9 @@ spec:
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: set
-                  description: MySQL roles granted to the account and activated at login.
+                  description: >-
+                    MySQL roles granted to the account and activated at login. The reserved account names cannot be
+                    used.
                   items:
                     type: string
                     minLength: 1

@@ -42,10 +42,9 @@ export async function renderGeneratedFiles(): Promise<ReadonlyMap<string, string
     "api/generated/version.ts",
     `// Generated from package.json by "make generate".\nexport const PORPOISE_VERSION = "${version}";\n`,
   );
-  files.set("docs/api.md", await format(renderApiReference(sortClusterFirst(crds)), { parser: "markdown" }));
-  const prose = { parser: "markdown", proseWrap: "always", printWidth: 110 } as const;
+  files.set("docs/api.md", renderApiReference(sortClusterFirst(crds)));
   const rights = { controller: CONTROLLER_PERMISSIONS, admission: ADMISSION_PERMISSIONS };
-  files.set("docs/rbac.md", await format(renderRbacPage(rights), prose));
+  files.set("docs/rbac.md", renderRbacPage(rights));
   files.set(
     "package.json",
     updatePackageJsonRbac(readFileSync(path.join(ROOT, "package.json"), "utf8"), rights),

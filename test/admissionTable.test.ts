@@ -4,7 +4,6 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { format } from "prettier";
 import { describe, expect, test } from "vitest";
 import { UNLISTED_SCHEMA_CASES } from "./samples/admission/unlistedSchemaCases";
 import { SCHEMA_REJECTION_CASES } from "./samples/admission/schemaCases";
@@ -63,12 +62,8 @@ test("every tested rejection rule is documented", () => {
   expect(listMessages(missing)).toEqual([]);
 });
 
-test("docs/admission.md is up to date (regenerate it with UPDATE_GOLDEN=1)", async () => {
-  const text = await format(renderAdmissionPage(), {
-    parser: "markdown",
-    proseWrap: "always",
-    printWidth: 110,
-  });
+test("docs/admission.md is up to date (regenerate it with UPDATE_GOLDEN=1)", () => {
+  const text = renderAdmissionPage();
   if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(PAGE, text);
   expect(readFileSync(PAGE, "utf8")).toBe(text);
 });

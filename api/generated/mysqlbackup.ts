@@ -8,21 +8,21 @@ export interface MySQLBackupSpec {
   readonly clusterNamespace?: string;
   /** Name of a store in the cluster's spec.backup.stores. Defaults to the first store. Immutable. */
   readonly store?: string;
-  /** Path of the backup in the store, relative to the store's prefix. Defaults to a path derived from the cluster and backup IDs. Immutable. Not supported yet. */
+  /** Not supported yet: admission rejects it. The path is always derived from the cluster and backup IDs, and is shown in status.path. Immutable. */
   readonly path?: string;
   /** Backup method. clone takes a physical backup of the whole server and verifies it by starting MySQL on it. dump takes a logical backup (SQL statements per database) that any MySQL server can load. snapshot takes and verifies a VolumeSnapshot of a replica's volume, and falls back to clone if the storage cannot snapshot a volume in use. Immutable. Default: "clone". */
   readonly method?: "clone" | "dump" | "snapshot";
-  /** Type of a physical backup. full, the default, stores all data. differential stores only the pages that differ from the last full backup, and takes a full backup if there is no usable one. auto also takes a full backup when the last one is older than fullEvery, or when the latest differential backup exceeded half its size. Immutable. */
+  /** Type of a backup with method clone. full, the default, stores all data. differential stores only the pages that differ from the last full backup, and takes a full backup if there is no usable one. auto also takes a full backup when the last one is older than fullEvery, or when the latest differential backup exceeded half its size. Immutable. */
   readonly type?: "full" | "differential" | "auto";
   /** With type auto, the age of the last full backup at which a new one is taken. Defaults to 7d. Immutable. */
   readonly fullEvery?: string;
   /** Instance to back up: replica, primary, or an instance ordinal such as 2. Defaults to the cluster's backup.from. Immutable. */
   readonly from?: number | string;
-  /** Databases to dump. Defaults to all databases. Immutable. */
+  /** Databases to back up with method dump. Defaults to all databases. Immutable. */
   readonly databases?: readonly string[];
   /** Time limit after which the backup fails, such as 6h. Defaults to the cluster's backup.job.deadline. Immutable. */
   readonly deadline?: string;
-  /** Retention period, such as 30d. The object and its data are deleted this long after the backup completes, unless it is the last complete backup of the cluster's current data or of a former history. never keeps the backup regardless of its schedule's retention. If unset, only the schedule's retention applies. */
+  /** Retention period, such as 30d. The object and its data are deleted this long after the backup completes, unless it is the last complete backup of the cluster's current data or of a former history, or the point-in-time recovery window, a differential backup or a restore needs it. never keeps the backup regardless of its schedule's retention. If unset, only the schedule's retention applies. */
   readonly expires?: string;
   /** Whether deleting this object also deletes the backup data in the store. Retained data can be restored by specifying store and path. Default: "retain". */
   readonly deletionPolicy?: "retain" | "delete";
@@ -83,7 +83,7 @@ export interface MySQLBackupStatus {
   readonly store?: Readonly<Record<string, unknown>>;
   /** Progress of a running backup. */
   readonly progress?: MySQLBackupStatusProgress;
-  /** Type of a physical backup. Absent for dumps, snapshots and backups taken before release 0.4.0. */
+  /** Type of a physical backup. Absent for dumps and snapshots. */
   readonly type?: "full" | "differential";
   /** The full backup that this differential backup needs in order to be restored. */
   readonly base?: MySQLBackupStatusBase;

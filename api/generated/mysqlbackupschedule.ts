@@ -1,6 +1,6 @@
 // Generated from crds/mysqlbackupschedule.yaml by `npm run generate`. Do not edit.
 
-/** Retention policy. A backup is kept if any field selects it; all others are deleted with their data. If unset, all backups are kept. The last successful backup, the last complete backup of each of the cluster's histories, and backups with expires: never are always kept. */
+/** Retention policy, with at least one field. If unset, all backups are kept. Otherwise a backup is deleted with its data unless one of the fields selects it, or the cluster's point-in-time recovery window (backup.archive.keep), a differential backup or a restore needs it. The last successful backup, the last complete backup of each of the cluster's histories, and backups with expires: never are always kept. */
 export interface MySQLBackupScheduleSpecKeep {
   /** Number of most recent successful backups to keep, regardless of age. */
   readonly last?: number;
@@ -20,13 +20,13 @@ export interface MySQLBackupScheduleSpecTemplate {
   readonly store?: string;
   /** Backup method: clone (physical backup), dump (logical backup) or snapshot (VolumeSnapshot). Default: "clone". */
   readonly method?: "clone" | "dump" | "snapshot";
-  /** Type of a physical backup. full, the default, stores all data. differential stores only the pages that differ from the last full backup, and takes a full backup if there is no usable one. auto also takes a full backup when the last one is older than fullEvery, or when the latest differential backup exceeded half its size. */
+  /** Type of a backup with method clone. full, the default, stores all data. differential stores only the pages that differ from the last full backup, and takes a full backup if there is no usable one. auto also takes a full backup when the last one is older than fullEvery, or when the latest differential backup exceeded half its size. */
   readonly type?: "full" | "differential" | "auto";
   /** With type auto, the age of the last full backup at which a new one is taken. Defaults to 7d. */
   readonly fullEvery?: string;
   /** Instance to back up: replica, primary, or an instance ordinal such as 2. Defaults to the cluster's backup.from. */
   readonly from?: number | string;
-  /** Databases to dump. Defaults to all databases. */
+  /** Databases to back up with method dump. Defaults to all databases. */
   readonly databases?: readonly string[];
   /** Time limit after which a backup fails, such as 6h. Defaults to the cluster's backup.job.deadline. */
   readonly deadline?: string;
@@ -62,7 +62,7 @@ export interface MySQLBackupScheduleSpec {
   readonly cluster: string;
   /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
-  /** Schedule in cron format: minute, hour, day of month, month, day of week. For example, 30 2 * * * runs every day at 02:30. */
+  /** Schedule in numeric cron format: minute, hour, day of month, month, day of week. For example, 30 2 * * * runs every day at 02:30. */
   readonly schedule: string;
   /** Time zone of the schedule, such as Europe/Berlin. Defaults to UTC. */
   readonly timeZone?: string;
@@ -74,7 +74,7 @@ export interface MySQLBackupScheduleSpec {
   readonly startDeadline?: string;
   /** What to do if the previous backup is still running. forbid skips the new run. queue starts it afterwards; at most one run is queued. Default: "forbid". */
   readonly concurrency?: "forbid" | "queue";
-  /** Retention policy. A backup is kept if any field selects it; all others are deleted with their data. If unset, all backups are kept. The last successful backup, the last complete backup of each of the cluster's histories, and backups with expires: never are always kept. */
+  /** Retention policy, with at least one field. If unset, all backups are kept. Otherwise a backup is deleted with its data unless one of the fields selects it, or the cluster's point-in-time recovery window (backup.archive.keep), a differential backup or a restore needs it. The last successful backup, the last complete backup of each of the cluster's histories, and backups with expires: never are always kept. */
   readonly keep?: MySQLBackupScheduleSpecKeep;
   /** Template for the MySQLBackups that this schedule creates. The fields have the same meaning as in MySQLBackup. */
   readonly template?: MySQLBackupScheduleSpecTemplate;

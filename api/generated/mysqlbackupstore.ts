@@ -2,7 +2,7 @@
 
 /** Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service. */
 export interface MySQLBackupStoreSpecHttpsProxy {
-  /** URL of the proxy, such as http://proxy.example.com:3128. */
+  /** URL of the proxy without a login or path, such as http://proxy.example.com:3128. */
   readonly url: string;
   /** Name of a Secret with the username and password for the proxy's Basic authentication. */
   readonly secretName?: string;
@@ -24,7 +24,7 @@ export interface MySQLBackupStoreSpecS3 {
   readonly pathStyle?: boolean;
   /** Name of a Secret whose ca.crt verifies the endpoint's certificate. */
   readonly caSecretName?: string;
-  /** Storage class of new objects, such as STANDARD_IA. Defaults to the service's default class. */
+  /** Storage class of new objects, such as STANDARD_IA. It must allow immediate reads. Defaults to the service's default class. */
   readonly storageClass?: string;
   /** ID, ARN or alias of the KMS key that encrypts new objects (SSE-KMS). Defaults to the bucket's encryption. */
   readonly kmsKeyId?: string;
@@ -52,11 +52,11 @@ export interface MySQLBackupStoreSpecAzure {
   readonly encryptionScope?: string;
 }
 
-/** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
+/** A PersistentVolumeClaim in the same namespace. With ReadWriteOnce, the binary log archiver and the backup and restore Jobs all run on one node. A ReadWriteOncePod claim cannot hold the archive. */
 export interface MySQLBackupStoreSpecPvc {
   /** Name of the PersistentVolumeClaim. */
   readonly claimName: string;
-  /** Directory on the volume. */
+  /** Directory on the volume, as a relative path. */
   readonly path?: string;
 }
 
@@ -64,11 +64,11 @@ export interface MySQLBackupStoreSpecPvc {
 export interface MySQLBackupStoreSpecNfs {
   /** Host name or address. */
   readonly server: string;
-  /** Exported directory. */
+  /** Exported directory, as an absolute path. */
   readonly path: string;
 }
 
-/** Location of the store and the namespaces that may use it. */
+/** Location of the store and the namespaces that may use it. Set exactly one of s3, gcs, azure, pvc and nfs. */
 export interface MySQLBackupStoreSpec {
   /** Name of the Secret with the credentials. If unset, the workload identity of serviceAccountName is used. */
   readonly secretName?: string;
@@ -82,11 +82,11 @@ export interface MySQLBackupStoreSpec {
   readonly gcs?: MySQLBackupStoreSpecGcs;
   /** Azure Blob Storage. */
   readonly azure?: MySQLBackupStoreSpecAzure;
-  /** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
+  /** A PersistentVolumeClaim in the same namespace. With ReadWriteOnce, the binary log archiver and the backup and restore Jobs all run on one node. A ReadWriteOncePod claim cannot hold the archive. */
   readonly pvc?: MySQLBackupStoreSpecPvc;
   /** An NFS server. */
   readonly nfs?: MySQLBackupStoreSpecNfs;
-  /** Other namespaces whose clusters may use this store, or ["*"] for all. The store's credentials are copied there for the backup Jobs, so anyone who can read Secrets in those namespaces can read the entire store. */
+  /** Other namespaces whose clusters may use this store, or ["*"] for all. The store's credentials are copied there for the backup Jobs, so anyone who can read Secrets in those namespaces can read the entire store. A pvc store cannot be shared. */
   readonly allowedNamespaces?: readonly string[];
 }
 

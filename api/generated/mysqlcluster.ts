@@ -53,7 +53,7 @@ export interface MySQLClusterSpecStorageEmptyDir {
   readonly sizeLimit?: string;
 }
 
-/** VolumeSnapshot of a MySQL data volume from which the first instance's volume is created. The other instances clone the first. Immutable. */
+/** VolumeSnapshot of a MySQL data volume from which the first instance's volume is created. The other instances clone the first. It cannot be combined with emptyDir. Immutable. */
 export interface MySQLClusterSpecStorageDataSource {
   /** Kind of the source. Default: "VolumeSnapshot". */
   readonly kind?: "VolumeSnapshot";
@@ -74,7 +74,7 @@ export interface MySQLClusterSpecStorageExtraItem {
 
 /** The data volume of each instance. */
 export interface MySQLClusterSpecStorage {
-  /** Size of each volume. Volumes are expanded online if their StorageClass allows it. They cannot shrink. Default: "10Gi". */
+  /** Size of each volume. Volumes are expanded online if their StorageClass allows it. A smaller size requires the annotation porpoise.dev/allow: shrink, and rebuilds the instances. Default: "10Gi". */
   readonly size?: number | string;
   /** StorageClass of the volumes. Defaults to the default StorageClass. A change replaces the instances' volumes one at a time. */
   readonly storageClass?: string;
@@ -86,7 +86,7 @@ export interface MySQLClusterSpecStorage {
   readonly autoGrow?: MySQLClusterSpecStorageAutoGrow;
   /** Stores the data in an emptyDir volume, on the node's disk or in memory, instead of a PersistentVolumeClaim. The data is deleted with the pod, and a new pod clones it from another instance. Immutable. */
   readonly emptyDir?: MySQLClusterSpecStorageEmptyDir;
-  /** VolumeSnapshot of a MySQL data volume from which the first instance's volume is created. The other instances clone the first. Immutable. */
+  /** VolumeSnapshot of a MySQL data volume from which the first instance's volume is created. The other instances clone the first. It cannot be combined with emptyDir. Immutable. */
   readonly dataSource?: MySQLClusterSpecStorageDataSource;
   /** Additional volumes for each instance, for example for logs or temporary files. A change causes a rolling restart. */
   readonly extra?: readonly MySQLClusterSpecStorageExtraItem[];
@@ -95,7 +95,7 @@ export interface MySQLClusterSpecStorage {
 export interface MySQLClusterSpecConfigFromItem {
   /** Name of a ConfigMap in the same namespace. */
   readonly configMap?: string;
-  /** Name of a Secret in the same namespace. */
+  /** Name of a Secret in the same namespace, instead of configMap. */
   readonly secret?: string;
   /** Key to read. Defaults to all keys, in alphabetical order. */
   readonly key?: string;
@@ -107,19 +107,19 @@ export interface MySQLClusterSpecFailover {
   readonly heartbeat?: string;
   /** Time without a heartbeat after which the replicas elect a new primary. It must be at least 4 heartbeat intervals. Default: "1s". */
   readonly electionTimeout?: string;
-  /** Set to false to disable automatic failover. The primary then changes only by a manual switchover. Default: true. */
+  /** Set to false to disable automatic failover. The primary then changes only by a manual switchover. Group Replication always fails over automatically. Default: true. */
   readonly auto?: boolean;
-  /** Delay added to each commit while a voting replica lags by more than 500 ms, so that it can catch up. 0ms disables write throttling. If unset, write throughput is reduced by up to half, for at most 30 s after a voter rejoins. */
+  /** Delay added to each commit while a voting replica lags by more than 500 ms, so that it can catch up. 0ms disables write throttling. If unset, write throughput is reduced by up to half, for at most 30 s after a voter rejoins. Not available with topology group. */
   readonly catchUpDelay?: string;
-  /** How long the primary keeps serving while its node is being drained, so that the switchover happens after other pods have moved. Defaults to 15s. Set 0s if a drained node can disappear within a minute. */
+  /** How long the primary keeps serving while its node is being drained, so that the switchover happens after other pods have moved. Defaults to 15s. Set 0s if a drained node can disappear within a minute. Not available with topology group. */
   readonly drainDelay?: string;
-  /** What a replica guarantees when it acknowledges a commit. process: it has received the transaction, which survives the failure of any one process or node. disk: it has also synced the transaction to disk, which survives a simultaneous power loss on all nodes and costs one disk write per commit. Default: "process". */
+  /** When a replica acknowledges a commit. With process, it acknowledges once it has received the transaction, without syncing it to disk; the commit survives the failure of any one process or node. With disk, it syncs first, which costs one disk write per commit; the commit then also survives if all nodes lose power at once and the primary's volume is lost. Default: "process". */
   readonly durability?: "process" | "disk";
   /** What to do with a replica that has errant transactions. quarantine keeps it out of service until an administrator acts. rebuild clones it from another instance, provided that the errant transactions can be saved in /data/discarded and two other instances hold the data. Default: "quarantine". */
   readonly onDivergence?: "quarantine" | "rebuild";
-  /** Enables automatic replacement. A member gets a new volume and pod once its node has been lost for this time, or as soon as its data is corrupt. Its old volume is deleted. By default, members are replaced only on request. */
+  /** Enables automatic replacement. A member gets a new volume and pod once its node has been lost for this time, or as soon as its data is corrupt. Its old volume is deleted. By default, members are replaced only on request. Not available with topology group. */
   readonly replaceAfter?: string;
-  /** Makes each commit wait for an acknowledgement from outside the primary's zone, so that losing a zone loses no commit. While no other zone is available, preferred allows writes and required blocks them. */
+  /** Makes each commit wait for an acknowledgement from outside the primary's zone, so that losing a zone loses no commit. While no other zone is available, preferred allows writes and required blocks them. Requires topology raft. */
   readonly zones?: "preferred" | "required";
   /** With topology async: how long to wait for a failed primary to return with its latest commits before failing over. Default: "0s". */
   readonly wait?: string;
@@ -137,7 +137,7 @@ export interface MySQLClusterSpecGroup {
 
 /** The Service <cluster>-primary, for writes. */
 export interface MySQLClusterSpecServicesPrimary {
-  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
+  /** Type of the Service. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
   /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
@@ -147,7 +147,7 @@ export interface MySQLClusterSpecServicesPrimary {
   readonly port?: number;
   /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Load balancer implementation that handles the Service. */
+  /** Load balancer implementation that handles the Service, for type LoadBalancer. */
   readonly loadBalancerClass?: string;
   /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
@@ -165,7 +165,7 @@ export interface MySQLClusterSpecServicesPrimary {
 export interface MySQLClusterSpecServicesInstances {
   /** If false, Porpoise does not create this resource. Default: true. */
   readonly enabled?: boolean;
-  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
+  /** Type of the Service. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
   /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
@@ -173,7 +173,7 @@ export interface MySQLClusterSpecServicesInstances {
   readonly labels?: Readonly<Record<string, string>>;
   /** Service port for the MySQL protocol. Defaults to 3306. */
   readonly port?: number;
-  /** Load balancer implementation that handles the Service. */
+  /** Load balancer implementation that handles the Service, for type LoadBalancer. */
   readonly loadBalancerClass?: string;
   /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
@@ -193,7 +193,7 @@ export interface MySQLClusterSpecServicesBinlog {
   readonly enabled?: boolean;
   /** Number of gateway pods. Default: 2. */
   readonly instances?: number;
-  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
+  /** Type of the Service. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
   /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
@@ -203,7 +203,7 @@ export interface MySQLClusterSpecServicesBinlog {
   readonly port?: number;
   /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Load balancer implementation that handles the Service. */
+  /** Load balancer implementation that handles the Service, for type LoadBalancer. */
   readonly loadBalancerClass?: string;
   /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
@@ -219,7 +219,7 @@ export interface MySQLClusterSpecServicesBinlog {
 
 /** The Service <cluster>-replicas, for reads. */
 export interface MySQLClusterSpecServicesReplicas {
-  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
+  /** Type of the Service. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
   /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
@@ -229,7 +229,7 @@ export interface MySQLClusterSpecServicesReplicas {
   readonly port?: number;
   /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Load balancer implementation that handles the Service. */
+  /** Load balancer implementation that handles the Service, for type LoadBalancer. */
   readonly loadBalancerClass?: string;
   /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
@@ -322,7 +322,7 @@ export interface MySQLClusterSpecPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
 export interface MySQLClusterSpecPodLifecycle {
   /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
@@ -358,13 +358,13 @@ export interface MySQLClusterSpecPod {
   readonly serviceAccountName?: string;
   /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
+  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
   /** Seconds that a pod has to switch over and shut MySQL down cleanly before it is killed. Default: 120. */
   readonly terminationGracePeriodSeconds?: number;
-  /** Environment variables of the MySQL container. */
+  /** Environment variables of the pod's main container. */
   readonly env?: readonly MySQLClusterSpecPodEnvItem[];
-  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
   /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecPodInitContainersItem[];
@@ -372,11 +372,11 @@ export interface MySQLClusterSpecPod {
   readonly sidecars?: readonly MySQLClusterSpecPodSidecarsItem[];
   /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecPodVolumesItem[];
-  /** Additional volume mounts of the MySQL container. */
+  /** Additional volume mounts of the pod's main container. */
   readonly volumeMounts?: readonly MySQLClusterSpecPodVolumeMountsItem[];
   /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
   readonly lifecycle?: MySQLClusterSpecPodLifecycle;
 }
 
@@ -443,7 +443,7 @@ export interface MySQLClusterSpecWitnessPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
 export interface MySQLClusterSpecWitnessPodLifecycle {
   /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
@@ -469,7 +469,7 @@ export interface MySQLClusterSpecWitnessPod {
   readonly priorityClassName?: string;
   /** Scheduler of the pods. */
   readonly schedulerName?: string;
-  /** Environment variables of the MySQL container. */
+  /** Environment variables of the pod's main container. */
   readonly env?: readonly MySQLClusterSpecWitnessPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
@@ -477,9 +477,9 @@ export interface MySQLClusterSpecWitnessPod {
   readonly serviceAccountName?: string;
   /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
+  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
   /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecWitnessPodInitContainersItem[];
@@ -487,11 +487,11 @@ export interface MySQLClusterSpecWitnessPod {
   readonly sidecars?: readonly MySQLClusterSpecWitnessPodSidecarsItem[];
   /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecWitnessPodVolumesItem[];
-  /** Additional volume mounts of the MySQL container. */
+  /** Additional volume mounts of the pod's main container. */
   readonly volumeMounts?: readonly MySQLClusterSpecWitnessPodVolumeMountsItem[];
   /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
   readonly lifecycle?: MySQLClusterSpecWitnessPodLifecycle;
   /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
@@ -501,7 +501,7 @@ export interface MySQLClusterSpecWitnessPod {
   readonly terminationGracePeriodSeconds?: number;
 }
 
-/** Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It runs no MySQL and needs its own failure domain and a few megabytes of storage. */
+/** Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It runs no MySQL and needs its own failure domain and a few megabytes of storage. Not available with topology group. */
 export interface MySQLClusterSpecWitness {
   /** Settings of the witness pod. Unset fields are inherited from spec.pod. */
   readonly pod?: MySQLClusterSpecWitnessPod;
@@ -513,7 +513,7 @@ export interface MySQLClusterSpecReadReplicasItemResourcesRequests {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -523,7 +523,7 @@ export interface MySQLClusterSpecReadReplicasItemResourcesLimits {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -537,9 +537,9 @@ export interface MySQLClusterSpecReadReplicasItemResources {
 
 /** Data volume of each read replica. Unset fields are inherited from spec.storage. */
 export interface MySQLClusterSpecReadReplicasItemStorage {
-  /** Size of each volume. Immutable in this release. */
+  /** Size of each volume. It can be changed in the same way as spec.storage.size. */
   readonly size?: number | string;
-  /** StorageClass of the volumes. Immutable in this release. */
+  /** StorageClass of the volumes. A change replaces the pool's volumes one at a time. */
   readonly storageClass?: string;
 }
 
@@ -606,7 +606,7 @@ export interface MySQLClusterSpecReadReplicasItemPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
 export interface MySQLClusterSpecReadReplicasItemPodLifecycle {
   /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
@@ -632,7 +632,7 @@ export interface MySQLClusterSpecReadReplicasItemPod {
   readonly priorityClassName?: string;
   /** Scheduler of the pods. */
   readonly schedulerName?: string;
-  /** Environment variables of the MySQL container. */
+  /** Environment variables of the pod's main container. */
   readonly env?: readonly MySQLClusterSpecReadReplicasItemPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
@@ -640,9 +640,9 @@ export interface MySQLClusterSpecReadReplicasItemPod {
   readonly serviceAccountName?: string;
   /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
+  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
   /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecReadReplicasItemPodInitContainersItem[];
@@ -650,11 +650,11 @@ export interface MySQLClusterSpecReadReplicasItemPod {
   readonly sidecars?: readonly MySQLClusterSpecReadReplicasItemPodSidecarsItem[];
   /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecReadReplicasItemPodVolumesItem[];
-  /** Additional volume mounts of the MySQL container. */
+  /** Additional volume mounts of the pod's main container. */
   readonly volumeMounts?: readonly MySQLClusterSpecReadReplicasItemPodVolumeMountsItem[];
   /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
   readonly lifecycle?: MySQLClusterSpecReadReplicasItemPodLifecycle;
   /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
@@ -666,7 +666,7 @@ export interface MySQLClusterSpecReadReplicasItemPod {
 
 /** The pool's Service, <cluster>-<name>. */
 export interface MySQLClusterSpecReadReplicasItemService {
-  /** Service type: ClusterIP, NodePort or LoadBalancer. Defaults to ClusterIP. */
+  /** Type of the Service. Defaults to ClusterIP. */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
   /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
@@ -676,7 +676,7 @@ export interface MySQLClusterSpecReadReplicasItemService {
   readonly port?: number;
   /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Load balancer implementation that handles the Service. */
+  /** Load balancer implementation that handles the Service, for type LoadBalancer. */
   readonly loadBalancerClass?: string;
   /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
@@ -691,7 +691,7 @@ export interface MySQLClusterSpecReadReplicasItemService {
 }
 
 export interface MySQLClusterSpecReadReplicasItem {
-  /** Name of the pool: its instances are <cluster>-<name>-<n>, its Service is <cluster>-<name>. */
+  /** Name of the pool: its instances are <cluster>-<name>-<n>, its Service is <cluster>-<name>. The names primary, replicas, instances, proxy and witness are reserved. */
   readonly name: string;
   /** Number of instances in the pool. Defaults to 1. */
   readonly instances?: number;
@@ -713,7 +713,7 @@ export interface MySQLClusterSpecOverridesItemResourcesRequests {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -723,7 +723,7 @@ export interface MySQLClusterSpecOverridesItemResourcesLimits {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -806,7 +806,7 @@ export interface MySQLClusterSpecOverridesItemPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
 export interface MySQLClusterSpecOverridesItemPodLifecycle {
   /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
@@ -832,7 +832,7 @@ export interface MySQLClusterSpecOverridesItemPod {
   readonly priorityClassName?: string;
   /** Scheduler of the pods. */
   readonly schedulerName?: string;
-  /** Environment variables of the MySQL container. */
+  /** Environment variables of the pod's main container. */
   readonly env?: readonly MySQLClusterSpecOverridesItemPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
@@ -840,9 +840,9 @@ export interface MySQLClusterSpecOverridesItemPod {
   readonly serviceAccountName?: string;
   /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
+  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
   /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecOverridesItemPodInitContainersItem[];
@@ -850,11 +850,11 @@ export interface MySQLClusterSpecOverridesItemPod {
   readonly sidecars?: readonly MySQLClusterSpecOverridesItemPodSidecarsItem[];
   /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecOverridesItemPodVolumesItem[];
-  /** Additional volume mounts of the MySQL container. */
+  /** Additional volume mounts of the pod's main container. */
   readonly volumeMounts?: readonly MySQLClusterSpecOverridesItemPodVolumeMountsItem[];
   /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
   readonly lifecycle?: MySQLClusterSpecOverridesItemPodLifecycle;
   /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
@@ -887,9 +887,9 @@ export interface MySQLClusterSpecUpdate {
   readonly canary?: number;
   /** Whether Porpoise switches over automatically before updating the primary, or waits for a manual switchover. Default: "switchover". */
   readonly primary?: "switchover" | "manual";
-  /** How long all instances must have been ready before the next one is restarted, such as 5m. Default: "0s". */
+  /** Pause between the restarts of a rolling update: all instances must have been ready for this long, such as 5m, before the next one is restarted. Default: "0s". */
   readonly settle?: string;
-  /** When the agents in running pods are updated after a Porpoise upgrade. lazy: when a pod restarts for another reason. now: immediately, one at a time, with one switchover and without restarting MySQL. window: like now, but during a maintenance window. Default: "lazy". */
+  /** When the agents in running pods are replaced after a Porpoise upgrade. With lazy, a pod keeps its old agent, and lacks the new release's fixes, until it restarts for another reason. With now, the agents are replaced immediately, one at a time, with one switchover and without restarting MySQL. window does the same during one of maintenance.windows, which must be set. Default: "lazy". */
   readonly agent?: "lazy" | "window" | "now";
 }
 
@@ -905,7 +905,7 @@ export interface MySQLClusterSpecProxyCheck {
 
 /** The proxy's Service, <cluster>-proxy. */
 export interface MySQLClusterSpecProxyService {
-  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
+  /** Type of the Service. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
   /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
@@ -915,7 +915,7 @@ export interface MySQLClusterSpecProxyService {
   readonly port?: number;
   /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Load balancer implementation that handles the Service. */
+  /** Load balancer implementation that handles the Service, for type LoadBalancer. */
   readonly loadBalancerClass?: string;
   /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
@@ -935,7 +935,7 @@ export interface MySQLClusterSpecProxyResourcesRequests {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -945,7 +945,7 @@ export interface MySQLClusterSpecProxyResourcesLimits {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -1020,7 +1020,7 @@ export interface MySQLClusterSpecProxyPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
 export interface MySQLClusterSpecProxyPodLifecycle {
   /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
@@ -1046,7 +1046,7 @@ export interface MySQLClusterSpecProxyPod {
   readonly priorityClassName?: string;
   /** Scheduler of the pods. */
   readonly schedulerName?: string;
-  /** Environment variables of the MySQL container. */
+  /** Environment variables of the pod's main container. */
   readonly env?: readonly MySQLClusterSpecProxyPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
@@ -1054,9 +1054,9 @@ export interface MySQLClusterSpecProxyPod {
   readonly serviceAccountName?: string;
   /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
+  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
   /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecProxyPodInitContainersItem[];
@@ -1064,11 +1064,11 @@ export interface MySQLClusterSpecProxyPod {
   readonly sidecars?: readonly MySQLClusterSpecProxyPodSidecarsItem[];
   /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecProxyPodVolumesItem[];
-  /** Additional volume mounts of the MySQL container. */
+  /** Additional volume mounts of the pod's main container. */
   readonly volumeMounts?: readonly MySQLClusterSpecProxyPodVolumeMountsItem[];
   /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
   readonly lifecycle?: MySQLClusterSpecProxyPodLifecycle;
   /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
@@ -1116,7 +1116,7 @@ export interface MySQLClusterSpecTls {
   readonly required?: boolean;
   /** The cert-manager issuer that signs the server certificate. The certificate covers only sans if that is set, and otherwise all names of the cluster's Services. Setting this field for the first time causes a rolling restart. */
   readonly issuer?: MySQLClusterSpecTlsIssuer;
-  /** Name of a Secret with your own certificate: tls.crt (with its chain), tls.key and, unless a public CA signed it, ca.crt. Setting this field for the first time causes a rolling restart. */
+  /** Name of a Secret with your own certificate: tls.crt (with its chain), tls.key and, unless a public CA signed it, ca.crt. It cannot be combined with issuer. Setting this field for the first time causes a rolling restart. */
   readonly secretName?: string;
   /** Additional host names and IP addresses for the certificate, such as db.example.com. A certificate that you supply must be valid for these names or, if none are set, for the primary's Service. */
   readonly sans?: readonly string[];
@@ -1148,7 +1148,7 @@ export interface MySQLClusterSpecPasswordsPolicy {
 export interface MySQLClusterSpecPasswords {
   /** Length of generated passwords. The agents' passwords always have 24 characters. Default: 24. */
   readonly length?: number;
-  /** Symbols that generated passwords may contain in addition to letters and digits. Defaults to - and _. */
+  /** Symbols that generated passwords may contain in addition to letters and digits. Choose from !#%&*+,./:;<=>?@^_~-. Defaults to - and _. */
   readonly symbols?: string;
   /** Rotation interval for generated passwords, such as 90d. If unset, they are not rotated. A MySQLUser's rotate field takes precedence. The agents' passwords are not rotated. */
   readonly rotate?: string;
@@ -1177,11 +1177,11 @@ export interface MySQLClusterSpecEncryption {
 export interface MySQLClusterSpecBootstrapInitSqlFromItem {
   /** Name of a ConfigMap in the same namespace. */
   readonly configMap?: string;
-  /** Name of a Secret in the same namespace. */
+  /** Name of a Secret in the same namespace, instead of configMap. */
   readonly secret?: string;
   /** Key to read. Defaults to all keys, in alphabetical order. */
   readonly key?: string;
-  /** Name of a store in backup.stores, for SQL files that are too large for a ConfigMap. */
+  /** Name of a store in backup.stores, for SQL files that are too large for a ConfigMap. All entries must use the same store. */
   readonly store?: string;
   /** Path of the file in the store, such as dumps/shop.sql.gz. */
   readonly path?: string;
@@ -1197,13 +1197,13 @@ export interface MySQLClusterSpecBootstrapInit {
   readonly charset?: string;
   /** Collation of the database. */
   readonly collation?: string;
-  /** Has no effect: every cluster has the time zone tables, so named zones such as Europe/Berlin always work. Default: false. */
+  /** Accepted, but has no effect. Every cluster has the time zone tables, so named zones such as Europe/Berlin always work. Default: false. */
   readonly timeZones?: boolean;
-  /** SQL files to load into the first instance, in order. They may be plain text or compressed with gzip or zstd. */
+  /** SQL files to load into the first instance, in order. They may be plain text or compressed with gzip or zstd. Each entry sets configMap, secret, or store and path. */
   readonly sqlFrom?: readonly MySQLClusterSpecBootstrapInitSqlFromItem[];
 }
 
-/** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. */
+/** Point-in-time recovery target, up to which archived binary logs are replayed. Set exactly one of its fields. If unset, only the backup is restored. */
 export interface MySQLClusterSpecBootstrapRestoreTo {
   /** Recovers all transactions committed up to this time, such as 2026-11-13T02:30:00Z. */
   readonly time?: string;
@@ -1215,7 +1215,7 @@ export interface MySQLClusterSpecBootstrapRestoreTo {
   readonly latest?: boolean;
 }
 
-/** Restores a backup into the first instance, which the other instances then clone. Once the cluster has its data, this field may be changed or removed; that has an effect only if the cluster is re-created. */
+/** Restores a backup into the first instance, which the other instances then clone. Set either backup, or store and path. Once the cluster has its data, this field may be changed or removed; that has an effect only if the cluster is re-created. */
 export interface MySQLClusterSpecBootstrapRestore {
   /** Name of a MySQLBackup. Both the backup and its source cluster must be in this namespace. */
   readonly backup?: string;
@@ -1223,7 +1223,7 @@ export interface MySQLClusterSpecBootstrapRestore {
   readonly store?: string;
   /** Path of the backup in the store, as in the MySQLBackup's status.path. If a cluster ID is given instead, Porpoise selects the most suitable backup of that cluster. If the store also has backups of a copy of that cluster, use <folder>/base to choose one history. */
   readonly path?: string;
-  /** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. */
+  /** Point-in-time recovery target, up to which archived binary logs are replayed. Set exactly one of its fields. If unset, only the backup is restored. */
   readonly to?: MySQLClusterSpecBootstrapRestoreTo;
   /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. */
   readonly skipGtids?: string;
@@ -1268,7 +1268,7 @@ export interface MySQLClusterSpecBootstrapClone {
   readonly cluster?: string;
   /** Namespace of the source cluster, if different. Its trustedNamespaces must list this namespace; allowedNamespaces is sufficient if you are allowed to edit the source cluster. */
   readonly namespace?: string;
-  /** Addresses of external source servers. Mutually exclusive with cluster. */
+  /** Addresses of external source servers, instead of cluster. Requires secretName. */
   readonly endpoints?: readonly MySQLClusterSpecBootstrapCloneEndpointsItem[];
   /** Name of a Secret with the username and password of a replication account on the source. */
   readonly secretName?: string;
@@ -1286,11 +1286,11 @@ export interface MySQLClusterSpecBootstrapClone {
   readonly checkOnly?: boolean;
 }
 
-/** Initial data of a new cluster. Defaults to an empty database named app, owned by the account app. init is immutable. */
+/** Initial data of a new cluster: exactly one of init, restore and clone. Defaults to an empty database named app, owned by the account app. init is immutable. */
 export interface MySQLClusterSpecBootstrap {
   /** Initialises an empty server and optionally loads SQL files. */
   readonly init?: MySQLClusterSpecBootstrapInit;
-  /** Restores a backup into the first instance, which the other instances then clone. Once the cluster has its data, this field may be changed or removed; that has an effect only if the cluster is re-created. */
+  /** Restores a backup into the first instance, which the other instances then clone. Set either backup, or store and path. Once the cluster has its data, this field may be changed or removed; that has an effect only if the cluster is re-created. */
   readonly restore?: MySQLClusterSpecBootstrapRestore;
   /** Copies the data once from another MySQLCluster or from an external server. */
   readonly clone?: MySQLClusterSpecBootstrapClone;
@@ -1329,13 +1329,13 @@ export interface MySQLClusterSpecReplicaOfExclude {
   readonly events?: readonly string[];
 }
 
-/** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other switches the writer; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */
+/** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other swaps their roles; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */
 export interface MySQLClusterSpecReplicaOf {
   /** Name of the source MySQLCluster. */
   readonly cluster?: string;
   /** Namespace of the source cluster, if different. Its trustedNamespaces must list this namespace; allowedNamespaces is sufficient if you are allowed to edit the source cluster. */
   readonly namespace?: string;
-  /** Addresses of external source servers. Mutually exclusive with cluster. */
+  /** Addresses of external source servers, instead of cluster. Requires secretName. */
   readonly endpoints?: readonly MySQLClusterSpecReplicaOfEndpointsItem[];
   /** Name of a Secret with the username and password of a replication account on the source. */
   readonly secretName?: string;
@@ -1357,7 +1357,7 @@ export interface MySQLClusterSpecReplicaOf {
   readonly delay?: string;
 }
 
-/** Reference to a shared MySQLBackupStore. */
+/** Reference to a shared MySQLBackupStore. It cannot be combined with secretName. */
 export interface MySQLClusterSpecBackupStoresItemRef {
   /** Name of the MySQLBackupStore. */
   readonly name: string;
@@ -1367,7 +1367,7 @@ export interface MySQLClusterSpecBackupStoresItemRef {
 
 /** Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service. */
 export interface MySQLClusterSpecBackupStoresItemHttpsProxy {
-  /** URL of the proxy, such as http://proxy.example.com:3128. */
+  /** URL of the proxy without a login or path, such as http://proxy.example.com:3128. */
   readonly url: string;
   /** Name of a Secret with the username and password for the proxy's Basic authentication. */
   readonly secretName?: string;
@@ -1389,7 +1389,7 @@ export interface MySQLClusterSpecBackupStoresItemS3 {
   readonly pathStyle?: boolean;
   /** Name of a Secret whose ca.crt verifies the endpoint's certificate. */
   readonly caSecretName?: string;
-  /** Storage class of new objects, such as STANDARD_IA. Defaults to the service's default class. */
+  /** Storage class of new objects, such as STANDARD_IA. It must allow immediate reads. Defaults to the service's default class. */
   readonly storageClass?: string;
   /** ID, ARN or alias of the KMS key that encrypts new objects (SSE-KMS). Defaults to the bucket's encryption. */
   readonly kmsKeyId?: string;
@@ -1417,11 +1417,11 @@ export interface MySQLClusterSpecBackupStoresItemAzure {
   readonly encryptionScope?: string;
 }
 
-/** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
+/** A PersistentVolumeClaim in the same namespace. With ReadWriteOnce, the binary log archiver and the backup and restore Jobs all run on one node. A ReadWriteOncePod claim cannot hold the archive. */
 export interface MySQLClusterSpecBackupStoresItemPvc {
   /** Name of the PersistentVolumeClaim. */
   readonly claimName: string;
-  /** Directory on the volume. */
+  /** Directory on the volume, as a relative path. */
   readonly path?: string;
 }
 
@@ -1429,7 +1429,7 @@ export interface MySQLClusterSpecBackupStoresItemPvc {
 export interface MySQLClusterSpecBackupStoresItemNfs {
   /** Host name or address. */
   readonly server: string;
-  /** Exported directory. */
+  /** Exported directory, as an absolute path. */
   readonly path: string;
 }
 
@@ -1440,7 +1440,7 @@ export interface MySQLClusterSpecBackupStoresItem {
   readonly secretName?: string;
   /** ServiceAccount for the pods that access the store, for workload identity. Defaults to a ServiceAccount without permissions. */
   readonly serviceAccountName?: string;
-  /** Reference to a shared MySQLBackupStore. */
+  /** Reference to a shared MySQLBackupStore. It cannot be combined with secretName. */
   readonly ref?: MySQLClusterSpecBackupStoresItemRef;
   /** Forward proxy for all HTTPS requests to an s3, gcs or azure store and to its token service. */
   readonly httpsProxy?: MySQLClusterSpecBackupStoresItemHttpsProxy;
@@ -1450,7 +1450,7 @@ export interface MySQLClusterSpecBackupStoresItem {
   readonly gcs?: MySQLClusterSpecBackupStoresItemGcs;
   /** Azure Blob Storage. */
   readonly azure?: MySQLClusterSpecBackupStoresItemAzure;
-  /** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
+  /** A PersistentVolumeClaim in the same namespace. With ReadWriteOnce, the binary log archiver and the backup and restore Jobs all run on one node. A ReadWriteOncePod claim cannot hold the archive. */
   readonly pvc?: MySQLClusterSpecBackupStoresItemPvc;
   /** An NFS server. */
   readonly nfs?: MySQLClusterSpecBackupStoresItemNfs;
@@ -1464,7 +1464,7 @@ export interface MySQLClusterSpecBackupArchive {
   readonly store?: string;
   /** Upload interval. This is the recovery point objective (RPO) if the whole cluster is lost. Default: "30s". */
   readonly interval?: string;
-  /** Length of the point-in-time recovery window. Default: "7d". */
+  /** Length of the point-in-time recovery window. Nothing can be restored until the first backup has completed. Default: "7d". */
   readonly keep?: string;
 }
 
@@ -1478,7 +1478,7 @@ export interface MySQLClusterSpecBackupEncryption {
 
 /** Temporary volume that exists while a backup runs. */
 export interface MySQLClusterSpecBackupScratch {
-  /** Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data. */
+  /** Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data, and at least 2Gi. */
   readonly size?: string;
   /** StorageClass of the temporary volume. Defaults to that of the data volumes. */
   readonly storageClass?: string;
@@ -1547,7 +1547,7 @@ export interface MySQLClusterSpecBackupJobPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
 export interface MySQLClusterSpecBackupJobPodLifecycle {
   /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
@@ -1555,7 +1555,7 @@ export interface MySQLClusterSpecBackupJobPodLifecycle {
   readonly preStop?: Readonly<Record<string, unknown>>;
 }
 
-/** Settings of the Jobs' pods. Unset fields are inherited from spec.pod. */
+/** Settings of the Jobs' pods. If unset, nodeSelector, tolerations, priorityClassName, schedulerName, runtimeClassName, dnsConfig and securityContext are inherited from spec.pod. */
 export interface MySQLClusterSpecBackupJobPod {
   /** Labels added to the pods. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -1573,7 +1573,7 @@ export interface MySQLClusterSpecBackupJobPod {
   readonly priorityClassName?: string;
   /** Scheduler of the pods. */
   readonly schedulerName?: string;
-  /** Environment variables of the MySQL container. */
+  /** Environment variables of the pod's main container. */
   readonly env?: readonly MySQLClusterSpecBackupJobPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
@@ -1581,9 +1581,9 @@ export interface MySQLClusterSpecBackupJobPod {
   readonly serviceAccountName?: string;
   /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
+  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
   /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecBackupJobPodInitContainersItem[];
@@ -1591,11 +1591,11 @@ export interface MySQLClusterSpecBackupJobPod {
   readonly sidecars?: readonly MySQLClusterSpecBackupJobPodSidecarsItem[];
   /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecBackupJobPodVolumesItem[];
-  /** Additional volume mounts of the MySQL container. */
+  /** Additional volume mounts of the pod's main container. */
   readonly volumeMounts?: readonly MySQLClusterSpecBackupJobPodVolumeMountsItem[];
   /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
+  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
   readonly lifecycle?: MySQLClusterSpecBackupJobPodLifecycle;
   /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
@@ -1607,19 +1607,19 @@ export interface MySQLClusterSpecBackupJobPod {
 
 /** Settings of the backup Jobs. */
 export interface MySQLClusterSpecBackupJob {
-  /** Settings of the Jobs' pods. Unset fields are inherited from spec.pod. */
+  /** Settings of the Jobs' pods. If unset, nodeSelector, tolerations, priorityClassName, schedulerName, runtimeClassName, dnsConfig and securityContext are inherited from spec.pod. */
   readonly pod?: MySQLClusterSpecBackupJobPod;
   /** Time limit after which a backup fails, such as 6h. If unset, a backup runs for as long as it makes progress. */
   readonly deadline?: string;
-  /** Number of retries for a failed backup, with exponential backoff. */
+  /** Number of retries for a failed backup, with exponential backoff. Defaults to 0. */
   readonly retries?: number;
-  /** Raises the memory limit of backup and restore Jobs to this size, such as 8Gi. It never lowers a limit. */
+  /** Raises the memory limit of backup and restore Jobs to this whole number of Mi or Gi, such as 8Gi. It never lowers a limit. */
   readonly memoryLimit?: string;
 }
 
 /** Backup stores and backup settings. */
 export interface MySQLClusterSpecBackup {
-  /** Backup stores. The first is the default. */
+  /** Backup stores. The first is the default. Each sets exactly one of s3, gcs, azure, pvc, nfs and ref. */
   readonly stores?: readonly MySQLClusterSpecBackupStoresItem[];
   /** Continuous binary log archiving for point-in-time recovery. Enabled by default when a store is configured. */
   readonly archive?: MySQLClusterSpecBackupArchive;
@@ -1629,7 +1629,7 @@ export interface MySQLClusterSpecBackup {
   readonly compression?: "zstd" | "none";
   /** Encrypts backups and archived binary logs. They cannot be restored without the key. */
   readonly encryption?: MySQLClusterSpecBackupEncryption;
-  /** Maximum bytes per second that a backup reads and uploads, such as 100Mi. If unset, only the clone step is limited: to 64Mi from a replica and 32Mi from the primary. */
+  /** Maximum bytes per second that a backup reads and uploads, such as 100Mi. It also limits restores. If unset, only the clone step is limited: to 64Mi from a replica and 32Mi from the primary. */
   readonly rateLimit?: string;
   /** Number of 8 MiB parts uploaded to S3 or Azure concurrently, each on its own connection. Default: 1. */
   readonly parallel?: number;
@@ -1647,7 +1647,7 @@ export interface MySQLClusterSpecMonitoringExporterResourcesRequests {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -1657,7 +1657,7 @@ export interface MySQLClusterSpecMonitoringExporterResourcesLimits {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -1707,14 +1707,14 @@ export interface MySQLClusterSpecMonitoringAlerts {
   readonly enabled?: boolean;
   /** Labels added to the object so that Prometheus or Grafana selects it. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** URL of your copy of the runbooks page. Each alert's runbook_url adds its own anchor. */
+  /** URL of your copy of the runbooks page, without an anchor. Each alert's runbook_url adds its own anchor. */
   readonly runbookUrl?: string;
 }
 
 export interface MySQLClusterSpecMonitoringQueriesFromItem {
   /** Name of a ConfigMap in the same namespace. */
   readonly configMap?: string;
-  /** Name of a Secret in the same namespace. */
+  /** Name of a Secret in the same namespace, instead of configMap. */
   readonly secret?: string;
   /** Key to read. Defaults to all keys, in alphabetical order. */
   readonly key?: string;
@@ -1746,7 +1746,7 @@ export interface MySQLClusterSpecLogsBinary {
 export interface MySQLClusterSpecLogsSlow {
   /** Set to false to disable the slow query log. Default: true. */
   readonly enabled?: boolean;
-  /** Execution time above which a statement is logged. Default: "1s". */
+  /** Threshold of the slow query log: a statement is logged if it runs for longer than this. Default: "1s". */
   readonly over?: string;
 }
 
@@ -1756,7 +1756,7 @@ export interface MySQLClusterSpecLogsResourcesRequests {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
@@ -1766,11 +1766,11 @@ export interface MySQLClusterSpecLogsResourcesLimits {
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** Not needed, because no separate container collects the logs. */
+/** Do not set this field. Admission rejects any request or limit in it, because no separate container collects the logs. */
 export interface MySQLClusterSpecLogsResources {
   /** Resource requests of each pod. */
   readonly requests?: MySQLClusterSpecLogsResourcesRequests;
@@ -1790,11 +1790,11 @@ export interface MySQLClusterSpecLogs {
   readonly general?: boolean;
   /** Enables the audit log: successful and failed logins, and statements that change schemas, accounts or server state. It costs as much as the general log. Default: false. */
   readonly audit?: boolean;
-  /** If true, logged statements include their literal values, which may be sensitive. Default: false. */
+  /** If true, logged statements include their literal values, which exposes your data to anyone who can read the logs. Otherwise the values are replaced with placeholders. Default: false. */
   readonly values?: boolean;
   /** Log format. json writes one object per line. text prefixes each line with the log's name. Defaults to json if slow, general or audit is enabled. */
   readonly format?: "json" | "text";
-  /** Not needed, because no separate container collects the logs. */
+  /** Do not set this field. Admission rejects any request or limit in it, because no separate container collects the logs. */
   readonly resources?: MySQLClusterSpecLogsResources;
 }
 
@@ -1828,7 +1828,7 @@ export interface MySQLClusterSpecNetworkPolicy {
 
 /** Settings of the PodDisruptionBudget. */
 export interface MySQLClusterSpecPdb {
-  /** Number of voting instances that may be evicted concurrently. It does not apply to clusters with one or two instances, whose nodes could otherwise never be drained. 0 blocks all evictions, regardless of cluster size. Default: 1. */
+  /** Number of voters that may be evicted concurrently. It does not apply to clusters with fewer than three voters, whose nodes could otherwise never be drained. 0 blocks all evictions, regardless of cluster size. Default: 1. */
   readonly maxUnavailable?: number;
 }
 
@@ -1850,15 +1850,15 @@ export interface MySQLClusterSpecMaintenanceHoursItem {
   readonly timeZone?: string;
 }
 
-/** Maintenance windows and scheduled running hours. */
+/** Maintenance windows (windows), and a schedule that stops and starts the cluster (hours). */
 export interface MySQLClusterSpecMaintenance {
-  /** Maintenance windows, during which disruptions are acceptable. */
+  /** Maintenance windows. The cluster keeps running outside them. A window delays nothing by itself: it applies only with restarts: window, upgrade: patch, update.agent: window, or an operation with at: window. */
   readonly windows?: readonly MySQLClusterSpecMaintenanceWindowsItem[];
-  /** Running hours. The cluster is stopped at the end of each period and started at the beginning of the next. A manual change to stopped lasts until then. If unset, the cluster runs continuously. */
+  /** The hours during which the cluster runs. It is stopped outside them, so use windows for maintenance windows. The cluster is stopped when a period ends and started when the next begins. A cluster that you start manually runs until a period next ends, and one that you stop manually stays stopped. If unset, the cluster runs continuously. */
   readonly hours?: readonly MySQLClusterSpecMaintenanceHoursItem[];
-  /** When changes that require a restart are applied: immediately, or during a maintenance window. Default: "now". */
+  /** When changes that require a restart are applied: immediately, or during one of the windows, which must then be set. Default: "now". */
   readonly restarts?: "now" | "window";
-  /** Set to patch to upgrade automatically to new patch versions of the same series during a maintenance window. The versions come from the image catalog or from the Porpoise release. Default: "none". */
+  /** Set to patch to upgrade automatically to new patch versions of the same series during one of the windows, which must then be set. The versions come from the image catalog or from the Porpoise release. Default: "none". */
   readonly upgrade?: "none" | "patch";
 }
 
@@ -1882,7 +1882,7 @@ export interface MySQLClusterSpecInheritedMetadata {
 
 /** Desired state of the cluster. Every field is optional. */
 export interface MySQLClusterSpec {
-  /** Replication topology. raft uses semi-synchronous replication, and the agents in the pods elect the primary; no acknowledged commit is lost. async elects in the same way, but commits do not wait for a replica, so a failover can lose the latest commits. group uses Group Replication. Default: "raft". */
+  /** Replication topology. raft uses semi-synchronous replication, and the agents in the pods elect the primary; no acknowledged commit is lost. async elects in the same way, but commits do not wait for a replica, so a failover can lose the latest commits. group uses Group Replication. A cluster can change between raft and async, but not to or from group. Default: "raft". */
   readonly topology?: "raft" | "group" | "async";
   /** Number of MySQL instances. Each holds all data and votes in elections. 3 instances tolerate one failure, 5 tolerate two, and 1 is a standalone server. It can be changed at any time, also with kubectl scale. Voters join and leave one at a time, and an instance is removed only after it has left the quorum. Default: 3. */
   readonly instances?: number;
@@ -1914,9 +1914,9 @@ export interface MySQLClusterSpec {
   readonly services?: MySQLClusterSpecServices;
   /** Settings of the MySQL pods. A change causes a rolling restart, with the primary last. */
   readonly pod?: MySQLClusterSpecPod;
-  /** Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It runs no MySQL and needs its own failure domain and a few megabytes of storage. */
+  /** Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It runs no MySQL and needs its own failure domain and a few megabytes of storage. Not available with topology group. */
   readonly witness?: MySQLClusterSpecWitness;
-  /** Pools of read replicas. They do not vote, do not acknowledge commits and never become primary. */
+  /** Pools of read replicas. They do not vote, do not acknowledge commits and never become primary. Not available with topology group. */
   readonly readReplicas?: readonly MySQLClusterSpecReadReplicasItem[];
   /** Settings that override the cluster's for specific instances. */
   readonly overrides?: readonly MySQLClusterSpecOverridesItem[];
@@ -1934,9 +1934,9 @@ export interface MySQLClusterSpec {
   readonly passwords?: MySQLClusterSpecPasswords;
   /** Enables encryption at rest for the data volumes. Immutable. */
   readonly encryption?: MySQLClusterSpecEncryption;
-  /** Initial data of a new cluster. Defaults to an empty database named app, owned by the account app. init is immutable. */
+  /** Initial data of a new cluster: exactly one of init, restore and clone. Defaults to an empty database named app, owned by the account app. init is immutable. */
   readonly bootstrap?: MySQLClusterSpecBootstrap;
-  /** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other switches the writer; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */
+  /** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other swaps their roles; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */
   readonly replicaOf?: MySQLClusterSpecReplicaOf;
   /** Backup stores and backup settings. */
   readonly backup?: MySQLClusterSpecBackup;
@@ -1948,11 +1948,11 @@ export interface MySQLClusterSpec {
   readonly networkPolicy?: MySQLClusterSpecNetworkPolicy;
   /** Settings of the PodDisruptionBudget. */
   readonly pdb?: MySQLClusterSpecPdb;
-  /** Maintenance windows and scheduled running hours. */
+  /** Maintenance windows (windows), and a schedule that stops and starts the cluster (hours). */
   readonly maintenance?: MySQLClusterSpecMaintenance;
   /** If true, MySQL is shut down cleanly and all pods are removed. The volumes are kept. Set to false to start the cluster again. Default: false. */
   readonly stopped?: boolean;
-  /** If true, clients can read but not write. Applying the change causes a switchover. Default: false. */
+  /** If true, clients can read but not write. Applying the change causes a switchover, or a pod restart if there is only one instance. Default: false. */
   readonly readOnly?: boolean;
   /** What happens when the MySQLCluster is deleted. */
   readonly deletion?: MySQLClusterSpecDeletion;
@@ -1960,7 +1960,7 @@ export interface MySQLClusterSpec {
   readonly paused?: boolean;
   /** Other namespaces whose objects may refer to this cluster, or "*" for all. They are limited to operations, backups, databases, and accounts with privileges on named databases (docs/security.md, Cross-namespace access). */
   readonly allowedNamespaces?: readonly string[];
-  /** Other namespaces that have the same access as the cluster's own namespace, or "*" for all. In addition to what allowedNamespaces permits, they may use global privileges, roles, adopt, restores, replica clusters, clones, and operations that choose an image, reconfigure, promote or accept data loss. */
+  /** Other namespaces that have the same access as the cluster's own namespace, or "*" for all. In addition to what allowedNamespaces permits, they may use global privileges, roles, adopt, restores, replica clusters, clones, and operations that choose an image, reconfigure, promote, skip a transaction or accept data loss. */
   readonly trustedNamespaces?: readonly string[];
   /** Labels and annotations for all objects that Porpoise creates for this cluster. A change restarts the pods. Secrets and volumes receive them only at creation. */
   readonly inheritedMetadata?: MySQLClusterSpecInheritedMetadata;
@@ -2011,7 +2011,7 @@ export interface MySQLClusterStatusMembersItemLastEndSuspect {
   readonly statement?: string;
 }
 
-/** The last unexpected exit of mysqld. */
+/** The last unexpected exit of mysqld, such as a crash or an OOM kill. */
 export interface MySQLClusterStatusMembersItemLastEnd {
   /** Time at which the exit occurred or was detected. */
   readonly at?: string;
@@ -2050,7 +2050,7 @@ export interface MySQLClusterStatusMembersItem {
   readonly disk?: MySQLClusterStatusMembersItemDisk;
   /** Start of a planned restart. Absent once the member is healthy again. */
   readonly restartingSince?: string;
-  /** The last unexpected exit of mysqld. */
+  /** The last unexpected exit of mysqld, such as a crash or an OOM kill. */
   readonly lastEnd?: MySQLClusterStatusMembersItemLastEnd;
   /** True if the member's volume is marked for deletion. The volume is removed when the pod is deleted. */
   readonly volumeDeleted?: boolean;
@@ -2072,9 +2072,9 @@ export interface MySQLClusterStatusVolumesItem {
   readonly name: string;
   /** Instance that uses the volume. */
   readonly instance: string;
-  /** Desired size, as determined by the spec, autoGrow or a manual expansion. */
+  /** Size that the volume should have, as determined by the spec, autoGrow or a manual expansion. */
   readonly wanted: string;
-  /** Actual size. */
+  /** Current capacity of the volume. */
   readonly has: string;
   /** StorageClass of the volume. */
   readonly storageClass?: string;
@@ -2255,9 +2255,9 @@ export interface MySQLClusterStatusAccessApprovalsItem {
   readonly action: "replicate" | "clone";
   /** Namespace and name of the other cluster, such as east/shop. */
   readonly cluster: string;
-  /** The user who could edit both clusters. Absent if the relationship predates release 0.4.0. */
+  /** The user who could edit both clusters, if recorded. */
   readonly approvedBy?: string;
-  /** Time of the approval. Absent if it was given by release 0.4.0 or earlier. */
+  /** Time of the approval, if recorded. */
   readonly approvedAt?: string;
   /** ID of the other cluster when the approval was first used. Absent until then. */
   readonly clusterId?: string;
@@ -2285,7 +2285,7 @@ export interface MySQLClusterStatusReplicaOf {
   readonly message?: string;
   /** Secrets that differ from the source cluster's, and the effect on a promotion. */
   readonly secrets?: string;
-  /** Transactions that were discarded from this cluster after a forced promotion of the other cluster, and where they are saved. */
+  /** Transactions that this cluster discarded in order to rejoin after a forced promotion of the other cluster, and where they are saved. */
   readonly givenUp?: string;
 }
 
@@ -2321,7 +2321,7 @@ export interface MySQLClusterStatus {
   readonly term?: number;
   /** Replication lag of the slowest replica, such as 12ms. */
   readonly lag?: string;
-  /** Commit mode that the primary reports when it does not use semi-synchronous replication: lossy, or certified by Group Replication with the given number of writers. */
+  /** How commits are replicated, if not semi-synchronously: "lossy: asynchronous replication", or "certified by the group" with the number of writers if there are several. Absent with topology raft. */
   readonly commits?: string;
   /** Running MySQL version. */
   readonly version?: string;
@@ -2369,7 +2369,7 @@ export interface MySQLClusterStatus {
   readonly restored?: MySQLClusterStatusRestored;
   /** The certificate that MySQL presents. */
   readonly tls?: MySQLClusterStatusTls;
-  /** MySQL account with which replica clusters and clones read this cluster. Absent until an agent of release 0.4.0 or later has been the primary; until then they use the members' replication account. */
+  /** MySQL account with which replica clusters and clones read this cluster. While it is absent, they use the members' replication account. */
   readonly linkAccount?: string;
   /** Access to clusters in other namespaces. */
   readonly access?: MySQLClusterStatusAccess;

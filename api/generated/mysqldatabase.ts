@@ -6,7 +6,7 @@ export interface MySQLDatabaseSpec {
   readonly cluster: string;
   /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
-  /** Name of the database in MySQL. Defaults to metadata.name. Immutable. */
+  /** Name of the database in MySQL: up to 64 letters, digits, _, - and $. The names mysql, sys, information_schema, performance_schema and porpoise* are reserved. Defaults to metadata.name. Immutable. */
   readonly name?: string;
   /** Default character set for new tables, such as utf8mb4. Defaults to the server's setting. Existing tables are not converted. */
   readonly charset?: string;

@@ -26,7 +26,7 @@ export interface MySQLOperationSpecRebuild {
   readonly instances: readonly string[];
   /** Source of the data: another instance or the latest backup. Default: "clone". */
   readonly from?: "clone" | "backup";
-  /** Set to true to discard the instance's data even if it has transactions that no other instance has. Default: false. */
+  /** Set to true to rebuild an instance that has errant transactions, which no other instance has. Those transactions are lost. It corresponds to acceptDataLoss in other operations. Default: false. */
   readonly acceptLoss?: boolean;
 }
 
@@ -94,11 +94,11 @@ export interface MySQLOperationSpecSkip {
 
 /** The action to perform. Only cancel and ttl can be changed after creation. */
 export interface MySQLOperationSpec {
-  /** Name of the MySQLCluster. Immutable, like all fields except cancel and ttl. */
+  /** Name of the MySQLCluster. */
   readonly cluster: string;
   /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. */
   readonly clusterNamespace?: string;
-  /** Operation type. For example, switchover changes the primary, restart restarts instances one at a time, rebuild replaces an instance's data, stop removes all pods and start re-creates them. Parameters go in the field that has the type's name. */
+  /** Operation type. For example, switchover changes the primary, restart restarts instances one at a time, rebuild replaces an instance's data, stop removes all pods and start re-creates them. Parameters go in the field that has the type's name, which is required for failover, rebuild, upgrade, reconfigure, rotate, fence, unfence and skip. */
   readonly type:
     | "switchover"
     | "failover"
@@ -146,7 +146,7 @@ export interface MySQLOperationSpec {
   readonly ttl?: number | string;
   /** For restart, rebuild and fence. If true, an instance is restarted or rebuilt even when other instances are not ready, provided that a majority remains available. An instance is fenced even if no majority remains. Default: false. */
   readonly force?: boolean;
-  /** Set to true to cancel the operation. A queued operation never starts, and a running one stops at the next safe point. */
+  /** Set to true to cancel the operation. A queued operation never starts, and a running one stops at the next safe point. A cancellation cannot be reverted. */
   readonly cancel?: boolean;
 }
 

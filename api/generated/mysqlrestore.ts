@@ -1,8 +1,8 @@
 // Generated from crds/mysqlrestore.yaml by `npm run generate`. Do not edit.
 
-/** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. Immutable. */
+/** Point-in-time recovery target, up to which archived binary logs are replayed. Set exactly one of its fields. If unset, only the backup is restored. Immutable. */
 export interface MySQLRestoreSpecTo {
-  /** Recovers all transactions committed up to this time, such as 2026-11-13T02:30Z. */
+  /** Recovers all transactions committed up to this time, which must include its zone, such as 2026-11-13T02:30Z. */
   readonly time?: string;
   /** Recovers all transactions up to and including this GTID, such as 3e11fa47-71ca-11e1-9e33-c80aa9429562:23. */
   readonly gtid?: string;
@@ -19,25 +19,25 @@ export interface MySQLRestoreSpecTablesItem {
   readonly name: string;
 }
 
-/** Source and target of the restore. Only conclude can be changed after creation. */
+/** Source and target of the restore. The source is backup, store with path, or followed. Only conclude can be changed after creation. */
 export interface MySQLRestoreSpec {
   /** Name of the MySQLCluster whose data is replaced. Immutable. */
   readonly cluster: string;
-  /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
+  /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in trustedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
   /** Name of a MySQLBackup in this namespace. Immutable. */
   readonly backup?: string;
-  /** If true, the data is cloned from the cluster's replication source (replicaOf) instead of a backup. Immutable. */
+  /** Set to true to replace a replica cluster's data with a new clone of the cluster that it replicates from, instead of restoring a backup. It cannot be combined with to, databases, tables or skipGtids, and the restore cannot be reverted. Immutable. */
   readonly followed?: boolean;
   /** Name of a store in the cluster's spec.backup.stores, for a backup that has no MySQLBackup object. Immutable. */
   readonly store?: string;
   /** Path of the backup in the store, relative to the store's prefix. Immutable. */
   readonly path?: string;
-  /** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. Immutable. */
+  /** Point-in-time recovery target, up to which archived binary logs are replayed. Set exactly one of its fields. If unset, only the backup is restored. Immutable. */
   readonly to?: MySQLRestoreSpecTo;
   /** Databases to restore. Other databases remain online. Defaults to everything in the backup. Immutable. */
   readonly databases?: readonly string[];
-  /** Tables to restore. They replace the current tables unless into is set. Other tables remain online and unchanged. Immutable. */
+  /** Tables to restore. They replace the current tables unless into is set. Other tables remain online and unchanged. It cannot be combined with databases. Immutable. */
   readonly tables?: readonly MySQLRestoreSpecTablesItem[];
   /** Database that receives copies of the tables, without their triggers and foreign keys. It is created if necessary, and no existing table is replaced. Immutable. */
   readonly into?: string;
@@ -45,7 +45,7 @@ export interface MySQLRestoreSpec {
   readonly skipGtids?: string;
   /** Must equal the cluster's name, to confirm that the data of a running cluster will be replaced. Not required with into. Immutable. */
   readonly confirm?: string;
-  /** Set this field in phase AwaitingConclusion, after you have checked the restored data. accept deletes the previous data, and revert switches back to it. */
+  /** Your decision on a finished restore. Set it in phase AwaitingConclusion, after you have checked the restored data. accept keeps the restored data and deletes the previous data. revert switches back to the previous data, and discards the writes to the restored data. With into, accept keeps the copies and revert drops them. It cannot be changed once it is set. */
   readonly conclude?: "accept" | "revert";
 }
 

@@ -37,7 +37,7 @@ export interface MySQLUserSpec {
   readonly cluster: string;
   /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
-  /** Name of the account in MySQL. Defaults to metadata.name. Immutable. */
+  /** Name of the account in MySQL: up to 32 letters, digits, dots, _, - and $. The names root, mysql.* and porpoise* are reserved. Defaults to metadata.name. Immutable. */
   readonly name?: string;
   /** Hosts from which the user may connect, in MySQL's format: %, 10.1.%, 10.1.0.0/255.255.0.0, app.example.com. Each is a separate account with the same password and grants. Default: ["%"]. */
   readonly hosts?: readonly string[];
@@ -49,9 +49,9 @@ export interface MySQLUserSpec {
   readonly require?: "none" | "ssl" | "x509";
   /** If true, Porpoise issues and renews a client certificate in the Secret <name>-client. Default: false. */
   readonly clientCertificate?: boolean;
-  /** Privileges of the account. All other privileges are revoked. */
+  /** Privileges of the account. All other privileges are revoked. Each entry sets either privileges or preset. */
   readonly grants?: readonly MySQLUserSpecGrantsItem[];
-  /** MySQL roles granted to the account and activated at login. */
+  /** MySQL roles granted to the account and activated at login. The reserved account names cannot be used. */
   readonly roles?: readonly string[];
   /** Resource limits of the account. 0 or unset means unlimited. */
   readonly limits?: MySQLUserSpecLimits;

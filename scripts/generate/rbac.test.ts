@@ -28,6 +28,11 @@ test("the RBAC page lists each permission with its purpose, grouped by resource"
   expect(page).toContain("| core, in pepr-system | secrets named own | get | looks at them |");
 });
 
+test("the RBAC page lists the purposes of equal rules in one row", () => {
+  const page = renderRbacPage({ controller: [pods, { ...pods, why: "counts them" }], admission: [] });
+  expect(page).toContain("| core | pods | get | looks at them<br>counts them |");
+});
+
 test("writes one RBAC rule per line into package.json and keeps its other text", () => {
   const before = `{
   "pepr": {

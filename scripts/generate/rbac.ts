@@ -28,7 +28,6 @@ const POD_RULE_PURPOSES: Readonly<Record<string, string>> = {
   "porpoise.dev mysqlclusters named shop": "read the cluster's UID, which their events refer to",
 };
 
-/** Renders the page as unformatted Markdown. */
 export function renderRbacPage({ controller, admission }: DeclaredPermissions): string {
   return `# RBAC rules
 
@@ -74,13 +73,9 @@ ${renderTable(explainPodRules())}
 
 ## Where the rules come from
 
-The code that needs a permission declares it, together with its purpose. From these declarations, \`npm run generate\` writes this
-page and the rules in [package.json](../package.json) that are installed: \`pepr.rbac\` for the controller and
-\`pepr.rbacAdmission\` for admission.
-
-\`test/installation/rbac.test.ts\` runs both accounts with exactly these permissions against a real API server, and
-\`test/installation/openshiftRestrictions.test.ts\` adds OpenShift's checks. The tests fail if a request is denied or a permission is
-never used.
+The code that needs a permission declares it with its purpose. From these declarations, \`npm run generate\` writes this page and
+the installed rules, which are \`pepr.rbac\` and \`pepr.rbacAdmission\` in \`package.json\`. \`test/installation/rbac.test.ts\`
+fails if a request is denied or a permission is never used.
 `;
 }
 
@@ -88,14 +83,18 @@ interface ExplainedRule extends RbacRule {
   readonly why: string;
 }
 
-/** Returns one row per permission, sorted so that rows for the same resources are adjacent. */
+/** Returns one row per distinct rule with all its purposes. Rows for the same resources are adjacent. */
 function explainPermissions(rights: readonly RbacPermission[]): readonly ExplainedRule[] {
-  const rules = rights.flatMap((right) =>
-    buildRbacRules([right]).map((rule) => ({ ...rule, why: right.why })),
-  );
+  const rules = new Map<string, ExplainedRule>();
+  for (const right of rights)
+    for (const rule of buildRbacRules([right])) {
+      const key = JSON.stringify(rule);
+      const earlier = rules.get(key)?.why;
+      rules.set(key, { ...rule, why: earlier === undefined ? right.why : `${earlier}<br>${right.why}` });
+    }
   const keyOf = ({ apiGroups, resourceNames, resources }: RbacRule) =>
     JSON.stringify([apiGroups, resourceNames?.join() ?? "", resources]);
-  return rules.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+  return [...rules.values()].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
 /** Describes a rule's scope, unless it is the watched namespaces. */

@@ -1,110 +1,192 @@
-/** Generates docs/api.md from the CRDs, with the type, default and description of every field. */
-import { getCrdSchema, type CrdManifest, type CrdSchema } from "./schema";
-import { isNumberOrStringSchema } from "./types";
+/**
+ * Generates docs/api.md from the CRDs, with the type, range, default and description of every field. A
+ * structure that occurs in several places is printed once, and each use lists only its differences.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { formatCode, formatDescription, listFieldRows, type FieldRow } from "./referenceFields";
+import { getCrdSchema, type CrdManifest } from "./schema";
 
-export function renderApiReference(crds: readonly CrdManifest[]): string {
+export interface SharedStructure {
+  readonly title: string;
+  /** The object whose fields are printed, such as `MySQLCluster.spec.witness.pod`. */
+  readonly source: string;
+  /** Matches the paths of all objects that have this structure, written like `source`. */
+  readonly usedAt: RegExp;
+  /** Fields of the source that are not part of the structure. */
+  readonly except?: readonly string[];
+}
+
+const SHARED_STRUCTURES: readonly SharedStructure[] = [
+  { title: "Pod settings", source: "MySQLCluster.spec.witness.pod", usedAt: /\.pod$/ },
+  { title: "Resources", source: "MySQLCluster.spec.proxy.resources", usedAt: /\.resources$/ },
+  {
+    title: "Service settings",
+    source: "MySQLCluster.spec.services.primary",
+    usedAt: /\.spec\.(services\.\w+|.+\.service)$/,
+  },
+  {
+    title: "File reference",
+    source: "MySQLCluster.spec.configFrom[]",
+    usedAt: /\.(config|sql|queries)From\[\]$/,
+  },
+  {
+    title: "Data source",
+    source: "MySQLCluster.spec.bootstrap.clone",
+    usedAt: /\.spec\.(bootstrap\.clone|replicaOf)$/,
+    except: ["method"],
+  },
+  {
+    title: "Backup store location",
+    source: "MySQLCluster.spec.backup.stores[]",
+    usedAt: /\.backup\.stores\[\]$|^MySQLBackupStore\.spec$/,
+    except: ["name", "ref"],
+  },
+  {
+    title: "Network peer",
+    source: "MySQLCluster.spec.networkPolicy.clients[]",
+    usedAt: /\.networkPolicy\.\w+\[\]$/,
+  },
+  {
+    title: "Condition",
+    source: "MySQLCluster.status.conditions[]",
+    usedAt: /\.status\.conditions\[\]$/,
+    except: ["type"],
+  },
+];
+
+interface ResolvedStructure extends SharedStructure {
+  /** The paths are relative to the structure. */
+  readonly rows: readonly FieldRow[];
+}
+
+const INTRODUCTION = `# API reference
+
+This page is generated from \`crds/\` by \`npm run generate\`. All kinds have the API version \`porpoise.dev/v1\`.
+\`kubectl explain mysql.spec\` shows the same descriptions, and \`kubectl get porpoise\` lists the objects of all kinds.
+
+A duration is a whole number followed by one of the listed units, such as \`30s\`. A size is a Kubernetes quantity, such as
+\`16Gi\`. A nested field that is marked as required is needed only if its parent is set. Fields that occur in several places
+are listed once, under [Shared structures](#shared-structures). [Admission rules](admission.md) lists the requests that
+are rejected.
+`;
+
+export function renderApiReference(
+  crds: readonly CrdManifest[],
+  structures: readonly SharedStructure[] = SHARED_STRUCTURES,
+): string {
+  const rows = crds.flatMap((crd) => listFieldRows(getCrdSchema(crd), `${crd.spec.names.kind}.`));
+  const resolved = structures.map((structure) => resolveStructure(structure, rows));
+  const folded = resolved.reduce(foldStructure, rows);
   return [
-    "# API reference",
+    INTRODUCTION,
+    ...crds.map(({ spec: { names } }) => `- ${formatSectionLink(names.kind)}`),
+    ...crds.flatMap((crd) => renderKindSection(crd, folded)),
     "",
-    "This page is generated from `crds/` by `npm run generate`. `kubectl explain mysql.spec` shows the same descriptions,",
-    "and `kubectl get porpoise` lists the objects of all kinds. The [admission webhooks](admission.md) apply further checks",
-    "in addition to the rules below.",
+    "## Shared structures",
     "",
-    "| Kind | Short name | Description |",
-    "|---|---|---|",
-    ...crds.map(renderKindRow),
-    ...crds.flatMap(renderKindSection),
+    "Where a field differs from its structure, the table of the kind has a row for it, and that row applies.",
+    ...resolved.flatMap(({ title, source, rows: fields }) => [
+      "",
+      `### ${title}`,
+      "",
+      ...(source.includes(".status.") ? renderStatusTable(fields) : renderSpecTable(fields)),
+    ]),
     "",
   ].join("\n");
 }
 
-function renderKindRow(crd: CrdManifest): string {
-  const { kind, shortNames = [] } = crd.spec.names;
-  const first = /^.*?[.:](?= |$)/s.exec(getCrdSchema(crd).description ?? "")?.[0] ?? "";
-  const text = escapeMarkdown(first.trim().replace(/:$/, "."));
-  return `| [${kind}](#${kind.toLowerCase()}) | ${code(shortNames.join(", "))} | ${text} |`;
+/** @throws Error if the structure's source has no fields. */
+function resolveStructure(structure: SharedStructure, rows: readonly FieldRow[]): ResolvedStructure {
+  const { title, source, except = [] } = structure;
+  const own = selectRowsBelow(source, rows).filter(({ path }) => !except.includes(path.split(".")[0] ?? ""));
+  if (own.length === 0) throw new Error(`the shared structure "${title}" has no fields at ${source}`);
+  return { ...structure, rows: own };
 }
 
-function renderKindSection(crd: CrdManifest): string[] {
+/** Returns the nested fields of an object, with paths relative to it. */
+const selectRowsBelow = (parent: string, rows: readonly FieldRow[]): FieldRow[] =>
+  rows
+    .filter(({ path }) => path.startsWith(`${parent}.`))
+    .map((row) => ({ ...row, path: row.path.slice(parent.length + 1) }));
+
+/** Removes the rows that equal those of the structure, and links to the structure from each use. */
+function foldStructure(rows: FieldRow[], structure: ResolvedStructure): FieldRow[] {
+  const repeated = new Set<string>();
+  const linked = rows.map((row) => {
+    const use = row.type.startsWith("list") ? `${row.path}[]` : row.path;
+    const fields = structure.usedAt.test(use) ? selectRowsBelow(use, rows) : [];
+    const equal = fields.filter((field) => structure.rows.some((one) => isDeepStrictEqual(one, field)));
+    if (equal.length === 0) return row;
+    for (const { path } of equal) repeated.add(`${use}.${path}`);
+    return { ...row, description: `${row.description} ${describeUse(structure, fields)}` };
+  });
+  return linked.filter(({ path }) => !repeated.has(path));
+}
+
+function describeUse({ title, rows }: ResolvedStructure, fields: readonly FieldRow[]): string {
+  const absent = rows.filter(({ path }) => !fields.some((field) => field.path === path));
+  const exceptions = absent.map(({ path }) => formatCode(path)).join(", ");
+  return `Fields: ${formatSectionLink(title)}${exceptions === "" ? "" : `, except ${exceptions}`}.`;
+}
+
+function renderKindSection(crd: CrdManifest, allRows: readonly FieldRow[]): string[] {
   const { kind, shortNames = [] } = crd.spec.names;
   const schema = getCrdSchema(crd);
-  const version = crd.spec.versions[0];
-  const columns = (version?.additionalPrinterColumns ?? []).map(({ name, priority }) =>
+  const rows = selectRowsBelow(kind, allRows);
+  const selectPart = (part: string): FieldRow[] => rows.filter(({ path }) => path.startsWith(`${part}.`));
+  const columns = (crd.spec.versions[0]?.additionalPrinterColumns ?? []).map(({ name, priority }) =>
     priority ? `${name} (wide)` : name,
   );
-  const { spec = {}, status = {} } = schema.properties ?? {};
+  const rules = (schema["x-kubernetes-validations"] ?? []).map(({ rule }) => rule).join("\n");
+  const nameLength = /^size\(self\.metadata\.name\) <= (\d+)$/m.exec(rules)?.[1];
+  const nameLimit =
+    nameLength === undefined ? "" : ` \`metadata.name\` has at most ${nameLength} characters.`;
   return [
     "",
     `## ${kind}`,
     "",
-    `\`${crd.spec.group}/${version?.name ?? ""}\`, short name \`${shortNames.join("`, `")}\`. ${escapeMarkdown(schema.description ?? "")}`,
+    formatDescription(schema.description ?? ""),
     "",
-    `\`kubectl get\` shows ${columns.join(", ")}.`,
+    `\`kubectl get ${shortNames[0] ?? kind}\` shows ${columns.join(", ")}.${nameLimit}`,
     "",
-    "### spec",
+    `### ${kind} spec`,
     "",
-    ...renderFieldTable(spec, "spec"),
+    rows.find(({ path }) => path === "spec")?.description ?? "",
     "",
-    "### Rules",
+    ...renderSpecTable(selectPart("spec")),
     "",
-    "The API server enforces these rules even when Porpoise is not running:",
+    `### ${kind} status`,
     "",
-    ...[...new Set(listRuleMessages(schema))].map((rule) => `- ${escapeMarkdown(rule)}`),
-    "",
-    "### status",
-    "",
-    ...renderFieldTable(status, "status"),
+    ...renderStatusTable(selectPart("status")),
   ];
 }
 
-function renderFieldTable(schema: CrdSchema, path: string): string[] {
-  return ["| Field | Type | Default | Description |", "|---|---|---|---|", ...renderFieldRows(schema, path)];
-}
-
-function renderFieldRows(schema: CrdSchema, path: string): string[] {
-  return Object.entries(schema.properties ?? {}).flatMap(([name, property]) => {
-    const here = `${path}.${name}`;
-    const shown =
-      property.default === undefined || property.properties !== undefined
-        ? ""
-        : code(JSON.stringify(property.default));
-    const meaning = escapeMarkdown((property.description ?? "").trim());
-    const row = `| ${code(here)} | ${typeName(property)} | ${shown} | ${meaning} |`;
-    return [
-      row,
-      ...renderFieldRows(property, here),
-      ...(property.items === undefined ? [] : renderFieldRows(property.items, `${here}[]`)),
-    ];
-  });
-}
-
-function typeName(schema: CrdSchema): string {
-  if (schema.enum !== undefined) return schema.enum.map((value) => code(String(value))).join(", ");
-  if (isNumberOrStringSchema(schema)) return "number or string";
-  if (schema.type === "array") return `list of ${typeName(schema.items ?? {})}`;
-  if (schema.additionalProperties !== undefined) return "map";
-  return schema.type ?? "any";
-}
-
-/** Lists the messages of all validation rules in a schema. */
-function listRuleMessages(schema: CrdSchema): string[] {
-  const own = (schema["x-kubernetes-validations"] ?? []).map(
-    ({ message, messageExpression = "" }) => message ?? summariseMessageExpression(messageExpression),
+const renderSpecTable = (rows: readonly FieldRow[]): string[] =>
+  renderTable(
+    ["Field", "Type", "Default", "Description"],
+    rows.map(({ path, type, defaultValue, description }) => [
+      formatCode(path),
+      type,
+      defaultValue,
+      description,
+    ]),
   );
-  const below = [...Object.values(schema.properties ?? {}), schema.items, schema.additionalProperties];
-  return [...own, ...below.flatMap((one) => (one === undefined ? [] : listRuleMessages(one)))];
-}
 
-/** Joins the string literals of a CEL message expression, with … in place of each computed value. */
-function summariseMessageExpression(expression: string): string {
-  const texts: string[] = [];
-  let depth = 0;
-  for (const [token, text] of expression.matchAll(/'([^']*)'|[()]/g)) {
-    if (text === undefined) depth += token === "(" ? 1 : -1;
-    else if (depth === 0) texts.push(text);
-  }
-  return texts.join("…").replace(/%d%s|%[ds]/g, "…");
-}
+/** Users do not write the status, so its defaults and list limits are left out. */
+const renderStatusTable = (rows: readonly FieldRow[]): string[] =>
+  renderTable(
+    ["Field", "Type", "Description"],
+    rows.map(({ path, type, description }) => [
+      formatCode(path),
+      type.replace(/ \(max\. \d+\)$/, ""),
+      description,
+    ]),
+  );
 
-const escapeMarkdown = (text: string): string => text.replaceAll("<", "\\<").replaceAll("*", "\\*");
-const code = (text: string): string => `\`${text.replaceAll("|", "\\|")}\``;
+const renderTable = (head: readonly string[], rows: readonly (readonly string[])[]): string[] =>
+  [head, head.map(() => "---"), ...rows].map(
+    (cells) => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`,
+  );
+
+const formatSectionLink = (title: string): string =>
+  `[${title}](#${title.toLowerCase().replaceAll(" ", "-")})`;

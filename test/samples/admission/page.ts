@@ -20,11 +20,11 @@ lists every problem with its field, its value and a remedy. An accepted request 
 \`advice\`, and a \`plan\` of [what the change will do](changes.md). Use \`--dry-run=server\` to see the response without
 changing anything.
 
-**Overriding a rule.** If a table lists an override, set it in the \`${ANNOTATION.allow}\` annotation to allow the
-change anyway. Separate several values with commas. Set the annotation in the same \`kubectl apply\`, and remove it
-afterwards.
+Some rules have an **override**. To allow such a change anyway, set the override in the \`${ANNOTATION.allow}\`
+annotation in the same \`kubectl apply\`, and remove it afterwards. Separate several overrides with commas.
 
-**Unsupported fields** are marked in the [API reference](api.md). They are rejected, never silently ignored.
+The tables show the start of an example message, without the rejected value and the remedy. The API server itself
+enforces the rules that are marked as schema rules. The [API reference](api.md) gives the range and format of each field.
 `;
 
 const CLOSING_SECTIONS = `## When the webhooks are unavailable
@@ -45,7 +45,7 @@ is an operation on a cluster in another namespace, which is rejected.
 ## Metadata added by admission
 
 | Resource | Added metadata |
-|---|---|
+| --- | --- |
 | every kind except MySQLOperation, MySQLBackupSchedule, MySQLBackupStore and MySQLReadPool | the finalizer \`${CLEANUP_FINALIZER}\` |
 | every resource that refers to a cluster | the label \`${LABEL.cluster}\` |
 | MySQLOperation, MySQLBackup and MySQLRestore | the annotation \`${ANNOTATION.requestedBy}\`, which names the user who created the resource and replaces any submitted value |
@@ -53,7 +53,6 @@ is an operation on a cluster in another namespace, which is rejected.
 The [API reference](api.md) lists all other defaults.
 `;
 
-/** Returns the page as unformatted Markdown. */
 export function renderAdmissionPage(): string {
   return [
     INTRODUCTION,
@@ -69,7 +68,7 @@ export function renderAdmissionPage(): string {
     "A response contains at most 20 advice and plan messages. A long message continues on the next line, after `…`.",
     "",
     "| Situation | Message |",
-    "|---|---|",
+    "| --- | --- |",
     ...ADMISSION_ADVICE_ROWS.map(({ what, says }) => `| ${what} | ${formatCodeCell(says)} |`),
     "",
     CLOSING_SECTIONS,
@@ -77,15 +76,18 @@ export function renderAdmissionPage(): string {
 }
 
 function renderSection(title: string, rows: readonly AdmissionDocRow[]): string[] {
-  const hasWaiver = rows.some(({ waiver }) => waiver !== undefined);
-  const head = ["Rejected request", "Message", "Schema rule", ...(hasWaiver ? ["Override"] : [])];
-  const lines = rows.map(({ what, says, waiver }) => {
-    const cells = [what, formatCodeCell(says), isInSchema(says) ? "yes" : ""];
-    return [...cells, ...(hasWaiver ? [waiver === undefined ? "" : formatCodeCell(waiver)] : [])];
-  });
+  const head = ["Rejected request", "Message", "Schema rule"];
+  const lines = rows.map(({ what, says, waiver }) => [
+    waiver === undefined ? what : `${what} (**override:** ${formatCodeCell(waiver)})`,
+    formatCodeCell(removeValueAndRemedy(says)),
+    isInSchema(says) ? "yes" : "",
+  ]);
   const table = [head, head.map(() => "---"), ...lines].map((cells) => `| ${cells.join(" | ")} |`);
   return [`## ${title}`, "", ...table, ""];
 }
+
+/** "spec.x: is reserved; got y. Remove it." gives "spec.x: is reserved". */
+const removeValueAndRemedy = (message: string): string => message.replace(/(; got |\. [A-Z]).*/, "");
 
 const isInSchema = (line: string): boolean =>
   [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].some(({ says }) => says === line);

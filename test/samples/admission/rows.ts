@@ -14,7 +14,7 @@ export interface AdmissionDocRow {
   readonly what: string;
   readonly says: string;
   /** The value of the `porpoise.dev/allow` annotation that overrides the rule. */
-  readonly waiver?: "quorum-loss" | "downgrade";
+  readonly waiver?: "quorum-loss" | "downgrade" | "shrink";
 }
 
 export const CLUSTER_REJECTION_ROWS: readonly AdmissionDocRow[] = [
@@ -79,7 +79,7 @@ export const CLUSTER_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     says: "spec.maintenance.windows.duration: must be a whole number of m or h; got 2 hrs. Use a value such as 2h.",
   },
   {
-    what: "a malformed duration of operating hours",
+    what: "a malformed duration of running hours",
     says: "spec.maintenance.hours.duration: must be a whole number of m or h; got 12 hrs. Use a value such as 12h.",
   },
   {

@@ -3,6 +3,7 @@ export const STORAGE_REJECTION_ROWS = [
   {
     what: "a smaller volume",
     says: "spec.storage.size: volumes cannot shrink; got 200Gi -> 100Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
+    waiver: "shrink",
   },
   {
     what: "a larger volume, if its StorageClass cannot expand",
@@ -24,4 +25,4 @@ export const STORAGE_REJECTION_ROWS = [
     what: "a size limit for ephemeral storage on the node's disk",
     says: "spec.storage.emptyDir.sizeLimit: Kubernetes would evict all instances at about the same time when they reach this limit; got 10Gi. Remove it, or set emptyDir.medium: Memory.",
   },
-];
+] as const;
