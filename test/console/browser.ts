@@ -1,7 +1,7 @@
 /** A real browser: Debian's chromium, or the one that PORPOISE_BROWSER names. */
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
-import { chromium, type Browser } from "playwright-core";
+import { chromium, type Browser, type Page } from "playwright-core";
 
 const NAMES = ["chromium", "chromium-browser", "google-chrome"];
 
@@ -37,3 +37,17 @@ const BROWSER_FLAGS = [
 
 export const startBrowser = (): Promise<Browser> =>
   chromium.launch({ executablePath: findBrowserExecutable(), args: BROWSER_FLAGS });
+
+/** Less than the space between two sections, so that no part of the next heading is visible. */
+const BOTTOM_MARGIN_PX = 20;
+
+/** Takes a picture of the whole page, or from its top to the end of the section with the given heading. */
+export async function takeScreenshot(page: Page, lastSection?: string): Promise<Buffer> {
+  const options = { animations: "disabled", fullPage: true } as const;
+  if (lastSection === undefined) return page.screenshot(options);
+  const section = await page.getByRole("region", { name: lastSection }).boundingBox();
+  const viewport = page.viewportSize();
+  if (!section || !viewport) throw new Error(`the section ${lastSection} is not visible`);
+  const height = Math.ceil(section.y + section.height) + BOTTOM_MARGIN_PX;
+  return page.screenshot({ ...options, clip: { x: 0, y: 0, width: viewport.width, height } });
+}

@@ -81,6 +81,47 @@ test("the cluster page's layout does not shift while it loads", async () => {
   expect(await page.evaluate(() => (window as unknown as { moved: number }).moved)).toBeLessThan(0.05);
 });
 
+test("the cluster page shows the version and address without scrolling, and labels bars and axes", async () => {
+  session = await openConsoleSession(browser, DESKTOP);
+  const { page } = session;
+  await session.navigate(SHOP);
+  await page.getByText("27% of 10Gi used").first().waitFor();
+  for (const text of ["MySQL 9.7.4", "shop-primary.retail.svc:3306"])
+    expect((await page.getByText(text).first().boundingBox())?.y).toBeLessThan(200);
+  expect(await page.locator(".volume").first().innerText()).toMatch(/^Disk\s+27% of 10Gi used$/);
+  const chart = page.locator("figure", { hasText: "Disk usage" });
+  expect(await chart.locator(".value-axis span").allInnerTexts()).toEqual(["100%", "0"]);
+  expect(await chart.locator(".scale span").allInnerTexts()).toEqual(["1 min ago", "now"]);
+});
+
+test("the restore form shows every time in UTC, in one format and on one line", async () => {
+  session = await openConsoleSession(browser, { ...PHONE, timezoneId: "Asia/Tokyo" });
+  const { page } = session;
+  await session.navigate(`${SHOP}/restore?at=2026-11-20T09:41:00Z`);
+  await page.getByText("from 2026-11-20 02:30:01Z plus transactions up to 2026-11-20 09:41:00Z").waitFor();
+  expect(await page.getByLabel("Target time").inputValue()).toBe("2026-11-20 09:41:00Z");
+  const times = await page
+    .locator("time")
+    .evaluateAll((all) => all.map((one) => [one.textContent, one.getClientRects().length]));
+  expect(times).toEqual(Array(4).fill([expect.stringMatching(/^2026-11-\d\d \d\d:\d\d:\d\dZ$/), 1]));
+});
+
+test.each([
+  ["2026-11-20 08:15", "2026-11-20T08:15:00Z"],
+  ["2026-11-20 08:15:30 +01:00", "2026-11-20T07:15:30Z"],
+  ["2026-11-20 08:15:00 Europe/Berlin", "2026-11-20T07:15:00Z"],
+])("the target time %s means %s, whatever the browser's time zone", async (typed, time) => {
+  session = await openConsoleSession(browser, { ...DESKTOP, timezoneId: "Asia/Tokyo" });
+  const { page, company } = session;
+  await session.navigate(`${SHOP}/restore`);
+  await page.getByLabel("Target time").fill(typed);
+  await page.getByRole("button", { name: "Restore" }).click();
+  await page.getByText("In progress").waitFor();
+  expect(company.find("MySQLCluster retail/shop-restored")).toMatchObject({
+    spec: { bootstrap: { restore: { to: { time } } } },
+  });
+});
+
 test("the sessions and the most expensive queries load on request", async () => {
   session = await openConsoleSession(browser, PHONE);
   const { page } = session;
@@ -219,7 +260,7 @@ describe("a user with full permissions", () => {
     await bar.click({ position: { x: 400, y: 15 } });
     await page.keyboard.press("ArrowLeft");
     const moment = await bar.getAttribute("aria-valuetext");
-    expect(moment).toMatch(/^1[67] Nov 2026/);
+    expect(moment).toMatch(/^2026-11-1[67] \d\d:\d\d:\d\dZ$/);
     await page.getByRole("link", { name: "Restore to this time" }).click();
     await page.getByText(/is restored from backup nightly-202611/).waitFor();
     await page.getByRole("button", { name: "Restore" }).click();

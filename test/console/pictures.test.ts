@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startBrowser } from "./browser";
+import { startBrowser, takeScreenshot } from "./browser";
 import { openConsoleSession, type BrowserDisplayOptions, type ConsoleBrowserSession } from "./session";
 
 const ROOT = join(__dirname, "..", "..");
@@ -34,7 +34,8 @@ interface Picture {
   readonly name: string;
   readonly route: string;
   readonly look: BrowserDisplayOptions;
-  readonly height: number;
+  /** The heading of the last section in the picture. Without it, the picture shows the whole page. */
+  readonly lastSection?: string;
   /** The simulated time for which the page collects metrics before the screenshot. */
   readonly minutes?: number;
   readonly text: string;
@@ -45,7 +46,7 @@ const PICTURES: readonly Picture[] = [
     name: "cluster",
     route: SHOP,
     look: { width: 1100, colorScheme: "light" },
-    height: 1_010,
+    lastSection: "Recovery window",
     minutes: 4,
     text: "Commit latency",
   },
@@ -54,29 +55,27 @@ const PICTURES: readonly Picture[] = [
     route: `${SHOP}/restore?at=2026-11-20T09:41:00Z`,
     text: "is restored from backup",
     look: { width: 1100, colorScheme: "light" },
-    height: 860,
   },
   {
     name: "phone",
     route: SHOP,
     look: { width: 360, colorScheme: "dark" },
-    height: 760,
+    lastSection: "Members",
     text: "Commit latency",
   },
 ];
 
 test.each(PICTURES)(
   "the $name screenshot is within the size limit",
-  async ({ name, route, look: how, height, minutes = 0, text }) => {
+  async ({ name, route, look: how, lastSection, minutes = 0, text }) => {
     const session = await openConsoleSession(browser, how);
     const { page } = session;
-    await page.setViewportSize({ width: how.width, height });
     if (minutes > 0) await page.clock.install();
     await session.navigate(route);
     await page.reload();
     await page.getByText(text).waitFor();
     await fastForward(minutes, session);
-    const picture = await page.screenshot({ animations: "disabled" });
+    const picture = await takeScreenshot(page, lastSection);
     writeFileSync(join(FOLDER, `${name}.png`), picture);
     expect(picture.length).toBeLessThan(MAX_SCREENSHOT_BYTES);
     await session.close();

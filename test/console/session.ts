@@ -14,6 +14,8 @@ const BROWSER_TIMEOUT_MS = 45_000;
 export interface BrowserDisplayOptions {
   readonly width: number;
   readonly colorScheme: "light" | "dark";
+  /** Defaults to UTC. */
+  readonly timezoneId?: string;
 }
 
 export interface ConsoleBrowserSession {
@@ -46,7 +48,7 @@ export async function openConsoleSession(
     viewport: { width: display.width, height: 800 },
     colorScheme: display.colorScheme,
     locale: "en-GB",
-    timezoneId: "UTC",
+    timezoneId: display.timezoneId ?? "UTC",
     reducedMotion: "reduce",
   });
   const page = await context.newPage();

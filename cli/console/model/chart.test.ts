@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { buildChartPath, computeAxisMaximum } from "./chart";
+import { buildChartPath, computeAxisMaximum, computeTimeAxisSpanMs } from "./chart";
 
 const box = { width: 100, height: 10, fromMs: 0, toMs: 100, top: 20 };
 
@@ -21,4 +21,14 @@ test.each([
   [[0.27], 1, 1],
 ])("the axis maximum for %j is a round number", (values, least, top) =>
   expect(computeAxisMaximum(values, least)).toBe(top),
+);
+
+test.each([
+  [[], 60_000],
+  [[5_000], 60_000],
+  [[5_000, 65_000], 60_000],
+  [[5_000, 65_001], 120_000],
+  [[0, 900_000], 300_000],
+])("the time axis for samples at %j ms covers whole minutes", (timesMs, spanMs) =>
+  expect(computeTimeAxisSpanMs(timesMs, 300_000)).toBe(spanMs),
 );

@@ -39,3 +39,11 @@ export function computeAxisMaximum(values: readonly number[], minimum: number): 
   const power = 10 ** Math.floor(Math.log10(largest));
   return ([1, 2, 5, 10].find((step) => step * power >= largest) ?? 10) * power;
 }
+
+const MINUTE_MS = 60_000;
+
+/** Returns the length of the time axis, which starts at one minute and grows in whole minutes. */
+export function computeTimeAxisSpanMs(timesMs: readonly number[], maxSpanMs: number): number {
+  const minutes = Math.ceil((Math.max(...timesMs) - Math.min(...timesMs)) / MINUTE_MS);
+  return Math.min(maxSpanMs, Math.max(1, minutes) * MINUTE_MS);
+}

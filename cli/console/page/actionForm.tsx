@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { AppliedResourceRef, DryRunResponse, ConsoleActionRequest } from "../model/actions";
 import type { FormValues, FormState } from "./fields";
-import { MainContent, NoticeBanner, ErrorBanner } from "./components";
+import { MainContent, MessageText, NoticeBanner, ErrorBanner } from "./components";
 import { buildRouteLink } from "./routes";
 import { callConsoleApi, type ConsoleRequestError } from "./client";
 
@@ -127,8 +127,16 @@ function Preview({
       <h2>Change plan</h2>
       <div aria-live="polite">
         {error && <NoticeBanner>{error.message}</NoticeBanner>}
-        {dryRun?.refused !== undefined && <NoticeBanner tone="bad">{dryRun.refused}</NoticeBanner>}
-        {dryRun?.lacks !== undefined && <NoticeBanner>{dryRun.lacks}</NoticeBanner>}
+        {dryRun?.refused !== undefined && (
+          <NoticeBanner tone="bad">
+            <MessageText text={dryRun.refused} />
+          </NoticeBanner>
+        )}
+        {dryRun?.lacks !== undefined && (
+          <NoticeBanner>
+            <MessageText text={dryRun.lacks} />
+          </NoticeBanner>
+        )}
         {dryRun && isAccepted(dryRun) && <AdmissionWarningList lines={dryRun.says} />}
         {!dryRun && !error && <p class="quiet">Validating…</p>}
       </div>
@@ -171,7 +179,7 @@ export function AdmissionWarningList({ lines }: { readonly lines: readonly strin
         return (
           <li key={line} class={sort}>
             {sort === "advice" && <strong>Warning: </strong>}
-            {text}
+            <MessageText text={text} />
           </li>
         );
       })}

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { formatAge } from "../../plugin/framework/times";
 import type { ActionProgressResponse } from "../model/actions";
 import { FOLLOW_UP_FORMS } from "./followUp";
-import { StatusDot, MainContent, ErrorBanner, LoadingIndicator } from "./components";
+import { StatusDot, MainContent, ErrorBanner, LoadingIndicator, MessageText } from "./components";
 import { buildRouteLink, type ConsoleRoute } from "./routes";
 import { buildQueryString, usePolling } from "./client";
 
@@ -46,9 +46,13 @@ function Progress({
           <strong>{end ? (end.isGood ? "Done" : "Failed") : "In progress"}</strong>
           <span class="dim">started {formatAge(since, nowMs) ?? "?"} ago</span>
         </p>
-        <p>{end?.result ?? step}</p>
+        <p>
+          <MessageText text={end?.result ?? step} />
+        </p>
         {can.includes("accept") && <p>Check the restored data, then accept or revert the restore.</p>}
-        <p class="detail">{detail}</p>
+        <p class="detail">
+          <MessageText text={detail} />
+        </p>
       </div>
       <div class="tasks">
         {can.map((task) => (

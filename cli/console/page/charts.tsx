@@ -1,7 +1,6 @@
 /** Charts of the live metrics that are collected while the page is open. */
 import type { JSX } from "preact";
-import { formatShortDuration } from "../../plugin/framework/times";
-import { buildChartPath, computeAxisMaximum, type ChartSample } from "../model/chart";
+import { buildChartPath, computeAxisMaximum, computeTimeAxisSpanMs, type ChartSample } from "../model/chart";
 import {
   computeVolumeUsage,
   computeCommitLatencies,
@@ -54,7 +53,7 @@ export function LiveMetricCharts({ looks }: { readonly looks: readonly LiveClust
           {...{ minAxis: 100, format: formatMilliseconds }}
         />
         <Chart
-          title="Volume usage"
+          title="Disk usage"
           lines={names.map((name) => ({
             name,
             samples: extractMemberSamples(looks, name, computeVolumeUsage),
@@ -77,8 +76,7 @@ function Chart({ title, lines, minAxis, format }: ChartProps): JSX.Element {
   const latest = lines.flatMap(({ samples }) => samples.at(-1)?.value ?? []);
   const times = all.map(({ atMs }) => atMs);
   const toMs = Math.max(...times);
-  // The time axis starts at one minute and grows with the history.
-  const spanMs = Math.min(METRICS_HISTORY_MS, Math.max(60_000, toMs - Math.min(...times)));
+  const spanMs = computeTimeAxisSpanMs(times, METRICS_HISTORY_MS);
   const box = {
     width: WIDTH,
     height: HEIGHT,
@@ -93,22 +91,28 @@ function Chart({ title, lines, minAxis, format }: ChartProps): JSX.Element {
         {title}
         <strong>{now}</strong>
       </figcaption>
-      <svg
-        viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
-        preserveAspectRatio="none"
-        role="img"
-        aria-label={`${title}: ${now}`}
-      >
-        {lines.map(({ name, samples }) => (
-          <path key={name} d={buildChartPath(samples, box)}>
-            <title>{name}</title>
-          </path>
-        ))}
-      </svg>
-      <p class="scale">
-        <span>{formatShortDuration(spanMs)}</span>
-        <span>up to {format(box.top)}</span>
-      </p>
+      <div class="plot">
+        <p class="value-axis">
+          <span>{format(box.top)}</span>
+          <span>0</span>
+        </p>
+        <svg
+          viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+          preserveAspectRatio="none"
+          role="img"
+          aria-label={`${title}: ${now}`}
+        >
+          {lines.map(({ name, samples }) => (
+            <path key={name} d={buildChartPath(samples, box)}>
+              <title>{name}</title>
+            </path>
+          ))}
+        </svg>
+        <p class="scale">
+          <span>{spanMs / 60_000} min ago</span>
+          <span>now</span>
+        </p>
+      </div>
     </figure>
   );
 }

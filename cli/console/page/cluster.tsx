@@ -13,6 +13,7 @@ import { MemberTopology } from "./members";
 import {
   StatusDot,
   MainContent,
+  MessageText,
   NoticeBanner,
   PageSection,
   TimestampLabel,
@@ -87,13 +88,16 @@ function ClusterSections({
   const { cluster, nowMs } = facts;
   return (
     <>
-      <nav class="tasks" aria-label="Actions">
-        {Object.entries(ACTION_LABELS).map(([task, title]) => (
-          <a key={task} class="button" href={buildClusterPageLink(cluster, task)}>
-            {title}
-          </a>
-        ))}
-      </nav>
+      <div class="toolbar">
+        <nav class="tasks" aria-label="Actions">
+          {Object.entries(ACTION_LABELS).map(([task, title]) => (
+            <a key={task} class="button" href={buildClusterPageLink(cluster, task)}>
+              {title}
+            </a>
+          ))}
+        </nav>
+        <VersionAndAddress cluster={cluster} />
+      </div>
       <Problems facts={facts} />
       <Progress facts={facts} />
       <PageSection title="Members">
@@ -102,17 +106,27 @@ function ClusterSections({
       <PageSection title="Live metrics">
         <LiveMetricCharts looks={looks} />
       </PageSection>
-      <SessionsSection cluster={cluster} />
-      <TopQueriesSection cluster={cluster} />
       <PageSection title="Recovery window" aside={formatArchiveLag(facts)}>
         <RecoveryWindowPicker facts={facts} />
       </PageSection>
+      <SessionsSection cluster={cluster} />
+      <TopQueriesSection cluster={cluster} />
       <PageSection title="Timeline">
         <ClusterTimeline facts={facts} />
       </PageSection>
       <Details facts={facts} />
       <HiddenResources facts={facts} />
     </>
+  );
+}
+
+function VersionAndAddress({ cluster }: Pick<ClusterDetailsResponse, "cluster">): JSX.Element {
+  const { version, endpoints } = cluster.status ?? {};
+  return (
+    <p class="connection">
+      {version !== undefined && <span>MySQL {version}</span>}
+      {endpoints?.primary !== undefined && <code title="Primary endpoint">{endpoints.primary}</code>}
+    </p>
   );
 }
 
@@ -144,7 +158,7 @@ function Problems({
         {problems.map(({ conditionType, reason, message, since, action }) => (
           <li key={conditionType}>
             <p>
-              <strong>{reason}</strong> {message}
+              <strong>{reason}</strong> <MessageText text={message} />
             </p>
             <p class="dim">
               Reported by the {conditionType} condition for {formatAge(since, nowMs) ?? "an unknown time"}.

@@ -1,7 +1,8 @@
 /** Small components shared by several pages. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { formatTimestampWithAge } from "../../plugin/framework/times";
+import { formatTimestampWithAge, formatUtcTimestamp } from "../../plugin/framework/times";
+import { splitAtTimestamps } from "../model/timestamps";
 import type { ConsoleRequestError } from "./client";
 
 export type StatusTone = "good" | "bad" | "busy" | "plain";
@@ -81,5 +82,18 @@ export const TimestampLabel = ({
   readonly nowMs: number;
 }) => <time dateTime={at}>{formatTimestampWithAge(at, nowMs) ?? "unknown"}</time>;
 
-export const formatLocalTime = (ms: number, options: Intl.DateTimeFormatOptions = {}): string =>
-  new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short", ...options }).format(ms);
+/** Shows a time in UTC, as `kubectl porpoise` does, and keeps it on one line. */
+export const Timestamp = ({ atMs }: { readonly atMs: number }): JSX.Element => (
+  <time class="timestamp" dateTime={new Date(atMs).toISOString()}>
+    {formatUtcTimestamp(atMs)}
+  </time>
+);
+
+/** Shows a message from the operator, with its timestamps in the console's format. */
+export const MessageText = ({ text = "" }: { readonly text: string | undefined }): JSX.Element => (
+  <>
+    {splitAtTimestamps(text).map((part, index) =>
+      "atMs" in part ? <Timestamp key={index} atMs={part.atMs} /> : part.text,
+    )}
+  </>
+);

@@ -16,9 +16,9 @@ interface FieldProps extends FormState {
 }
 
 export function TextField(
-  props: FieldProps & { readonly isDateTime?: true; readonly placeholder?: string; readonly lines?: number },
+  props: FieldProps & { readonly placeholder?: string; readonly lines?: number },
 ): JSX.Element {
-  const { fields, set, name, label, hint, isDateTime, placeholder, lines } = props;
+  const { fields, set, name, label, hint, placeholder, lines } = props;
   const id = useId();
   const common = {
     id,
@@ -34,9 +34,7 @@ export function TextField(
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      {isDateTime && <input type="datetime-local" step={1} {...common} />}
-      {!isDateTime && lines === undefined && <input type="text" {...common} />}
-      {lines !== undefined && <textarea rows={lines} {...common} />}
+      {lines === undefined ? <input type="text" {...common} /> : <textarea rows={lines} {...common} />}
       {hint !== undefined && (
         <p class="hint" id={`${id}-hint`}>
           {hint}

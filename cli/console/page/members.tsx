@@ -88,10 +88,11 @@ function Volume({ member, live }: Pick<MemberCardProps, "member" | "live">): JSX
   const percent = full === undefined ? undefined : Math.round(full * 100);
   return (
     <p class="volume">
-      <meter min={0} max={100} high={80} value={percent ?? 0} aria-label="volume usage" />
+      <span>Disk</span>
+      <meter min={0} max={100} high={80} value={percent ?? 0} aria-label="disk usage" />
       {percent === undefined
-        ? "volume usage unknown"
-        : `${percent}%${total === undefined ? "" : ` of ${formatVolumeSize(total)}`}`}
+        ? "usage unknown"
+        : `${percent}%${total === undefined ? "" : ` of ${formatVolumeSize(total)}`} used`}
     </p>
   );
 }

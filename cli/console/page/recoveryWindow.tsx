@@ -1,10 +1,10 @@
 /** Shows the recovery window as a slider on which the user selects a point in time. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatShortDuration } from "../../plugin/framework/times";
+import { formatShortDuration, formatUtcTimestamp } from "../../plugin/framework/times";
 import { buildRecoveryWindow, findNearestRestorableTime, type RecoveryWindow } from "../model/recoveryWindow";
 import type { ClusterDetailsResponse } from "../model/wire";
-import { formatLocalTime, NoticeBanner } from "./components";
+import { NoticeBanner, Timestamp } from "./components";
 import { buildClusterPageLink } from "./routes";
 import { buildQueryString } from "./client";
 
@@ -34,7 +34,7 @@ function Bar({
   const [wantedMs, setWanted] = useState<number>();
   const pickedMs = findNearestRestorableTime(range, wantedMs ?? reach?.toMs ?? endMs);
   const at = (ms: number): number => Math.min(1, Math.max(0, (ms - startMs) / (endMs - startMs)));
-  const label = formatLocalTime(pickedMs, { timeStyle: "medium" });
+  const label = formatUtcTimestamp(pickedMs);
   const selectedBackup = reach ? undefined : backups.find(({ atMs }) => atMs === pickedMs);
   const point: Readonly<Record<string, string>> = selectedBackup
     ? { backup: selectedBackup.name }
@@ -57,7 +57,7 @@ function Bar({
             key={one.name}
             class="tick"
             style={{ left: formatPercent(one.at) }}
-            title={`${one.name}, ${formatLocalTime(one.atMs)}`}
+            title={`${one.name}, ${formatUtcTimestamp(one.atMs)}`}
           />
         ))}
         <input
@@ -69,7 +69,7 @@ function Bar({
         />
       </div>
       <p class="scale">
-        <span>{formatLocalTime(startMs)}</span>
+        <Timestamp atMs={startMs} />
         <span>now</span>
       </p>
       <div class="picked">

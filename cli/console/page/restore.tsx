@@ -7,20 +7,15 @@ import {
   isOfFormerHistory,
   sortBackupsNewestFirst,
 } from "../../../api/plan/recoverableBackups";
+import { formatUtcTimestamp } from "../../plugin/framework/times";
 import { getVisibleItems } from "../../plugin/status/accessors";
 import { buildRecoveryWindow, type RecoveryWindow } from "../model/recoveryWindow";
 import type { ClusterDetailsResponse } from "../model/wire";
 import type { ConsoleActionRequest } from "../model/actions";
 import { RadioGroup, TextField, type FormValues, type FormState } from "./fields";
-import { formatLocalTime } from "./components";
+import { Timestamp } from "./components";
 import { buildClusterPageLink, type ConsoleRoute } from "./routes";
 import { ActionFormPage, createActionRequestBuilder } from "./actionForm";
-
-/** Formats a time for a datetime-local input, which uses the browser's time zone. */
-function formatDateTimeInput(ms: number): string {
-  const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
-  return local.toISOString().slice(0, 19);
-}
 
 interface RestoreFormProps {
   readonly facts: ClusterDetailsResponse;
@@ -32,17 +27,16 @@ export function RestoreForm({ facts, route }: RestoreFormProps): JSX.Element {
   const range = buildRecoveryWindow(facts);
   const reach = range?.reach;
   const [at, backup] = [route.query.get("at"), route.query.get("backup")];
+  const targetMs = at === null ? (reach?.toMs ?? nowMs) : Date.parse(at);
   const first: FormValues = {
     where: "new",
     into: `${cluster.metadata.name}-restored`,
     from: backup === null && reach ? "moment" : "backup",
-    moment: formatDateTimeInput(at === null ? (reach?.toMs ?? nowMs) : Date.parse(at)),
+    moment: Number.isNaN(targetMs) ? "" : formatUtcTimestamp(targetMs),
     backup: backup ?? range?.backups.at(-1)?.name ?? "",
   };
   const wish = (fields: FormValues): ConsoleActionRequest => {
-    const { from, moment = "", backup: chosen = "", ...others } = fields;
-    const ms = Date.parse(moment);
-    const time = Number.isNaN(ms) ? "" : new Date(ms).toISOString().replace(".000Z", "Z");
+    const { from, moment: time = "", backup: chosen = "", ...others } = fields;
     return createActionRequestBuilder(
       cluster,
       "restore",
@@ -86,8 +80,13 @@ function Source({
       />
       {filled.fields["from"] === "moment" && reach ? (
         <TextField
-          {...{ ...filled, name: "moment", label: "Target time", isDateTime: true }}
-          hint={`From ${formatLocalTime(reach.fromMs)} to ${formatLocalTime(reach.toMs)}, in your local time zone.`}
+          {...{ ...filled, name: "moment", label: "Target time (UTC)" }}
+          hint={
+            <>
+              From <Timestamp atMs={reach.fromMs} /> to <Timestamp atMs={reach.toMs} />. For a local time,
+              replace Z with an offset, such as +01:00.
+            </>
+          }
         />
       ) : (
         <RadioGroup
@@ -106,7 +105,7 @@ function Source({
 function describeBackupChoice(backup: MySQLBackup, cluster: MySQLCluster): string {
   const time = getBackupDataTime(backup);
   return [
-    time && formatLocalTime(Date.parse(time)),
+    time && formatUtcTimestamp(Date.parse(time)),
     describeBackupSize(backup.status),
     isOfFormerHistory(backup, cluster) && "from a history that the cluster has abandoned",
   ]

@@ -1,10 +1,10 @@
 /** Shows past, running and scheduled activity, newest first. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatShortDuration } from "../../plugin/framework/times";
+import { formatShortDuration, formatUtcTimestamp } from "../../plugin/framework/times";
 import { collapseSuccessfulBackups, buildTimeline, type TimelineEntry } from "../model/timeline";
 import type { ClusterDetailsResponse } from "../model/wire";
-import { StatusDot, formatLocalTime } from "./components";
+import { MessageText, StatusDot } from "./components";
 import { buildClusterPageLink } from "./routes";
 
 const MAX_COLLAPSED_ENTRIES = 12;
@@ -57,7 +57,7 @@ function Entry({
     atMs > nowMs ? `in ${formatShortDuration(atMs - nowMs)}` : `${formatShortDuration(nowMs - atMs)} ago`;
   return (
     <li class={sort}>
-      <time dateTime={new Date(atMs).toISOString()} title={formatLocalTime(atMs, { timeStyle: "long" })}>
+      <time dateTime={new Date(atMs).toISOString()} title={formatUtcTimestamp(atMs)}>
         {when ?? distance}
       </time>
       <StatusDot tone={tone} />
@@ -66,7 +66,9 @@ function Entry({
           {act ? <a href={buildClusterPageLink(cluster, "act", act.kind, act.name)}>{title}</a> : title}
           <span class="sort">{sort}</span>
         </p>
-        <p class="detail">{detail}</p>
+        <p class="detail">
+          <MessageText text={detail} />
+        </p>
       </div>
     </li>
   );

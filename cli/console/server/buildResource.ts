@@ -16,6 +16,7 @@ import {
 import { createUsageError } from "../../plugin/framework/errors";
 import { selectBaseBackup, type PointInTimeTarget } from "../../plugin/restore/backups";
 import { buildRestoredCluster, buildInPlaceRestore } from "../../plugin/restore/objects";
+import { formatRfc3339Time, parsePointInTime } from "../../plugin/restore/parseTime";
 import { buildSpecPatch } from "../model/specPatch";
 import { CONSOLE_ACTIONS, type ConsoleActionRequest } from "../model/actions";
 import { getRequestedCluster, type ConsoleDependencies } from "./readHandlers";
@@ -128,9 +129,16 @@ async function resolveRestoreSource(
   const [backup, time] = [readField(fields, "backup"), readField(fields, "time")];
   if (backup !== undefined) return { backup, to: undefined };
   if (time === undefined) throw createUsageError("Choose a point in time or a backup.");
-  const to: PointInTimeTarget = { time };
+  const to: PointInTimeTarget = { time: parseTargetTime(time, dependencies.nowMs()) };
   const { namespace } = cluster.metadata;
   const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;
   const backups = await dependencies.connection.api.list<MySQLBackup>(kind);
   return { backup: selectBaseBackup(to, cluster, backups).metadata.name, to };
+}
+
+/** Requires a date, because "10 min ago" would mean one time in the preview and another on submission. */
+function parseTargetTime(text: string, nowMs: number): string {
+  if (!/^\d{4}-\d\d-\d\d[ T]/.test(text))
+    throw createUsageError(`The target time must have the form 2026-11-20 09:41:00Z; got ${text}`);
+  return formatRfc3339Time(parsePointInTime(text, { nowMs, zone: "UTC" }));
 }

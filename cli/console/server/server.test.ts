@@ -176,6 +176,9 @@ describe("a console action", () => {
     ["backup", {}, "shop has no backup store"],
     ["restore", {}, "Choose a point in time or a backup."],
     ["restore", { backup: "b", where: "here", confirm: "sho" }, "Type shop to confirm"],
+    ["restore", { time: "10 min ago" }, "The target time must have the form"],
+    ["restore", { time: "2026-11-20 25:00:00Z" }, "is not a valid time"],
+    ["restore", { time: "2126-11-20 09:41:00Z" }, "is in the future"],
     ["restore", { time: "2026-11-20T00:00:00Z" }, "shop has no successful backup"],
   ])("of type %s with %j reports the missing input", async (task, fields, lacks) => {
     const { text } = await post("api/try", buildRequest(task, fields));
