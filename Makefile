@@ -41,6 +41,9 @@ build: $(DEPS) ## Build the module, the installation manifest and the Helm chart
 generate: $(DEPS) ## Regenerate api/generated/, docs/api.md, docs/rbac.md, RBAC rules and monitoring examples
 	npm run --silent generate
 
+docs: ## Build the documentation site into dist/docs/, and fail on a broken link (needs Python 3.11 or later)
+	@scripts/docs/build.sh
+
 release: $(DEPS) ## Build the manifest, chart, npm package, images, SBOM and checksums into dist/release/ ## IMAGES=no skips the amd64 and arm64 images
 	@IMAGES=$(IMAGES) $(TSX) scripts/release.ts
 
@@ -76,6 +79,9 @@ sandbox-mysql: $(DEPS) ## Connect the mysql client to a cluster's primary ## C=s
 sandbox-fault: $(DEPS) ## Inject a fault, or list the available faults if F is not set ## F="kill shop-0-0 mysqld"
 	@$(TSX) sandbox/main.ts fault $(F) || test -z "$(F)"
 
+sandbox-screenshot: $(DEPS) ## Retake the README's screenshot from a new cluster in the sandbox (needs chromium)
+	@$(TSX) test/console/sandboxScreenshot.ts
+
 sandbox-down: $(DEPS) ## Remove the sandbox and everything in it
 	@$(TSX) sandbox/main.ts down
 
@@ -87,13 +93,13 @@ check: $(DEPS) ## Check types, lint, formatting, spelling and the build
 test: $(DEPS) ## Run what CI runs: checks and the unit, process, fault, end-to-end and simulation tests
 	@$(TSX) scripts/test.ts test
 
-test-unit: $(DEPS) ## Run the unit tests, which need no cluster
+test-unit: $(DEPS) ## Run the fast unit tests, as npm test does. They need no root privileges or cluster
 	@$(TSX) scripts/test.ts unit
 
 test-feature: $(DEPS) ## Run all process and end-to-end tests of one feature, for example FEATURE=backup
 	@$(TSX) scripts/test.ts feature "$(FEATURE)"
 
-test-long: $(DEPS) ## Run every test that CI does not, with one result per file in out/long ## RESUME=1 ONLY=word,word MINUTES= SHARD=1/6
+test-long: $(DEPS) ## Run every test and variant that CI does not, with one result per file in out/long ## RESUME=1 ONLY=word,word MINUTES= SHARD=1/6
 	@PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) scripts/testLong.ts
 
 test-process: $(DEPS) ## Run the short and long tests of real agents and mysqld, without Kubernetes ## MYSQL=8.4 selects another series

@@ -9,6 +9,7 @@ import { packImageLayer, writeOciLayout } from "../scripts/images/oci";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { LOCAL_IMAGE_NAMES } from "../scripts/images/names";
 import { getImageCacheDir, saveMysqlImage } from "./images";
+import { testOnLinux } from "../test/kit/platform";
 
 let dir: string;
 beforeEach(() => {
@@ -23,39 +24,46 @@ afterEach(() => {
 
 const sha256 = (content: Buffer): string => `sha256:${createHash("sha256").update(content).digest("hex")}`;
 
-test("saving the MySQL image writes a complete OCI archive and warns about an untested patch release", async () => {
-  const image = getImageCacheDir("mysql");
-  mkdirSync(join(dir, "root"), { recursive: true });
-  writeFileSync(join(dir, "root", "mysqld"), "an engine");
-  const layer = await packImageLayer(join(dir, "root"), join(image, "layer.tar"));
-  const ship = { ship: [layer] };
-  const say = vi.spyOn(console, "log").mockReturnValue();
-  const file = join(dir, "mysql.tar");
-  for (const version of ["9.7.5", "9.7.4"]) {
-    const labels = { "porpoise.dev/mysql-version": version };
-    await writeOciLayout(join(image, "oci"), { name: LOCAL_IMAGE_NAMES.mysql, labels }, ship);
-    await saveMysqlImage(file);
-  }
-  const printed = say.mock.calls.map(([line]) => String(line));
-  expect(printed).toEqual([
-    expect.stringContaining("Debian has MySQL 9.7.5 now; this release was tested with 9.7.4."),
-  ]);
-  const [unpacked, of] = [join(dir, "unpacked"), (name: string) => readFileSync(join(dir, "unpacked", name))];
-  mkdirSync(unpacked);
-  expect(spawnSync("tar", ["-C", unpacked, "-xf", file]).status).toBe(0);
-  const blob = (digest: string) => of(`blobs/sha256/${digest.slice("sha256:".length)}`);
-  const { manifests } = JSON.parse(of("index.json").toString()) as { manifests: { digest: string }[] };
-  expect(manifests).toHaveLength(1);
-  const digest = manifests[0]?.digest ?? "";
-  expect(sha256(blob(digest))).toBe(digest);
-  const manifest = JSON.parse(blob(digest).toString()) as {
-    config: { digest: string };
-    layers: { digest: string }[];
-  };
-  expect(manifest.layers.map((one) => one.digest)).toEqual([layer.digest]);
-  for (const { digest: each } of [manifest.config, ...manifest.layers]) expect(sha256(blob(each))).toBe(each);
-  expect(of("oci-layout").toString()).toContain("1.0.0");
-});
+testOnLinux("it runs GNU tar")(
+  "saving the MySQL image writes a complete OCI archive and warns about an untested patch release",
+  async () => {
+    const image = getImageCacheDir("mysql");
+    mkdirSync(join(dir, "root"), { recursive: true });
+    writeFileSync(join(dir, "root", "mysqld"), "an engine");
+    const layer = await packImageLayer(join(dir, "root"), join(image, "layer.tar"));
+    const ship = { ship: [layer] };
+    const say = vi.spyOn(console, "log").mockReturnValue();
+    const file = join(dir, "mysql.tar");
+    for (const version of ["9.7.5", "9.7.4"]) {
+      const labels = { "porpoise.dev/mysql-version": version };
+      await writeOciLayout(join(image, "oci"), { name: LOCAL_IMAGE_NAMES.mysql, labels }, ship);
+      await saveMysqlImage(file);
+    }
+    const printed = say.mock.calls.map(([line]) => String(line));
+    expect(printed).toEqual([
+      expect.stringContaining("Debian has MySQL 9.7.5 now; this release was tested with 9.7.4."),
+    ]);
+    const [unpacked, of] = [
+      join(dir, "unpacked"),
+      (name: string) => readFileSync(join(dir, "unpacked", name)),
+    ];
+    mkdirSync(unpacked);
+    expect(spawnSync("tar", ["-C", unpacked, "-xf", file]).status).toBe(0);
+    const blob = (digest: string) => of(`blobs/sha256/${digest.slice("sha256:".length)}`);
+    const { manifests } = JSON.parse(of("index.json").toString()) as { manifests: { digest: string }[] };
+    expect(manifests).toHaveLength(1);
+    const digest = manifests[0]?.digest ?? "";
+    expect(sha256(blob(digest))).toBe(digest);
+    const manifest = JSON.parse(blob(digest).toString()) as {
+      config: { digest: string };
+      layers: { digest: string }[];
+    };
+    expect(manifest.layers.map((one) => one.digest)).toEqual([layer.digest]);
+    for (const { digest: each } of [manifest.config, ...manifest.layers])
+      expect(sha256(blob(each))).toBe(each);
+    expect(of("oci-layout").toString()).toContain("1.0.0");
+  },
+);
 
 test.each([
   ["no file", []],

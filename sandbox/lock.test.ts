@@ -6,6 +6,7 @@ import { afterAll, expect, test } from "vitest";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { classifySandboxLock, withFileLock } from "./lock";
 import { isProcessAlive, readProcessStartTime, listCheckoutProcesses } from "./processes";
+import { testOnLinux } from "../test/kit/platform";
 
 const dir = mkdtempSync(join(tmpdir(), "porpoise-lock-"));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -22,12 +23,12 @@ test.each([
   expect(classifySandboxLock(holder, { checkout, alive })).toBe(verdict);
 });
 
-test("a process does not count as alive when its PID has been reused", () => {
+testOnLinux("it reads /proc")("a process does not count as alive when its PID has been reused", () => {
   expect(isProcessAlive(process.pid, readProcessStartTime(process.pid))).toBe(true);
   expect(isProcessAlive(process.pid, "1")).toBe(false);
 });
 
-test("two tasks that need the same file lock run one after the other", async () => {
+testOnLinux("it reads /proc")("two tasks that need the same file lock run one after the other", async () => {
   const file = join(dir, "both.lock");
   const trace: string[] = [];
   const work = (name: string) =>
@@ -47,7 +48,10 @@ test("a lock whose holder died is taken over", async () => {
   expect(await withFileLock(file, () => Promise.resolve("done"))).toBe("done");
 });
 
-test("finds the processes that run in a checkout, but not in a directory with the same prefix", () => {
-  expect(listCheckoutProcesses(CHECKOUT_ROOT)).toContain(process.pid);
-  expect(listCheckoutProcesses(`${CHECKOUT_ROOT}-other`)).toEqual([]);
-});
+testOnLinux("it reads /proc")(
+  "finds the processes that run in a checkout, but not in a directory with the same prefix",
+  () => {
+    expect(listCheckoutProcesses(CHECKOUT_ROOT)).toContain(process.pid);
+    expect(listCheckoutProcesses(`${CHECKOUT_ROOT}-other`)).toEqual([]);
+  },
+);

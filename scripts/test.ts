@@ -1,9 +1,15 @@
 /**
- * Runs the test commands of docs/testing.md for `make`, for example `scripts/test.ts unit`. All stages run
+ * Runs the test commands of docs/testing.md for `make` and npm, for example `scripts/test.ts unit`. All stages run
  * even if one fails. The last line has the totals: `N passed, N failed`.
  */
-import { formatTestTotals, formatTestSummary, type TestStepResult } from "./test/summary";
-import { listFeatureTestStages, listTestStages } from "./test/stages";
+import {
+  formatTestTotals,
+  formatTestSummary,
+  type TestStepOutcome,
+  type TestStepResult,
+} from "./test/summary";
+import { requireNodejsForTests } from "./test/nodeVersion";
+import { listTestStages, type TestLane } from "./test/stages";
 import type { TestStep } from "./test/steps";
 import { killChildrenOnInterrupt } from "./test/run";
 import { reportScriptFailure } from "./lib/fail";
@@ -13,34 +19,40 @@ const MAX_CI_MINUTES = 84;
 
 const minutesSince = (from: number): number => (Date.now() - from) / 60_000;
 
-async function main([name = "test", feature = ""]: readonly string[]): Promise<void> {
-  const stages = name === "feature" ? listFeatureTestStages(feature) : listTestStages(name);
+async function main([name = "test", ...args]: readonly string[]): Promise<void> {
+  const stages = listTestStages(name, args);
+  if (name !== "check") requireNodejsForTests();
   const from = Date.now();
   const left = (): number =>
     process.env["CI"] ? Math.max(0, MAX_CI_MINUTES - minutesSince(from)) : Infinity;
   killChildrenOnInterrupt();
-  const results: TestStepResult[] = [];
-  for (const steps of stages) {
-    const perform = steps.length > 1 ? runWithBufferedOutput : runWithLiveOutput;
-    results.push(...(await Promise.all(steps.map((step) => perform(step, Math.min(step.minutes, left()))))));
+
+  async function runLane(steps: TestLane, index: number): Promise<TestStepResult[]> {
+    const perform = index === 0 ? runWithLiveOutput : runWithBufferedOutput;
+    const done: TestStepResult[] = [];
+    for (const step of steps) {
+      const [start, startMinute] = [Date.now(), minutesSince(from)];
+      const outcome = await perform(step, Math.min(step.minutes, left()));
+      done.push({ ...outcome, name: step.name, startMinute, minutes: minutesSince(start) });
+    }
+    return done;
   }
+
+  const results: TestStepResult[] = [];
+  for (const lanes of stages) results.push(...(await Promise.all(lanes.map(runLane))).flat());
   console.log(
     ["\n== summary", ...formatTestSummary(results, minutesSince(from)), formatTestTotals(results)].join("\n"),
   );
   process.exitCode = results.some(({ failed }) => failed > 0) ? 1 : 0;
 }
 
-async function runWithLiveOutput({ name, run }: TestStep, minutes: number): Promise<TestStepResult> {
+function runWithLiveOutput({ name, run }: TestStep, minutes: number): Promise<TestStepOutcome> {
   console.log(`\n== ${name}`);
-  const from = Date.now();
-  return { ...(await run(minutes)), name, minutes: minutesSince(from) };
+  return run(minutes);
 }
 
-/** Prints a step's output only when it finishes, so that concurrent steps do not interleave. */
-async function runWithBufferedOutput({ name, run }: TestStep, minutes: number): Promise<TestStepResult> {
-  const from = Date.now();
-  const outcome = await run(minutes, (output) => console.log(`\n== ${name}\n${output}`.trimEnd()));
-  return { ...outcome, name, minutes: minutesSince(from) };
-}
+/** Prints a step's output only when it finishes, so that the lines of concurrent steps do not alternate. */
+const runWithBufferedOutput = ({ name, run }: TestStep, minutes: number): Promise<TestStepOutcome> =>
+  run(minutes, (output) => console.log(`\n== ${name}\n${output}`.trimEnd()));
 
 main(process.argv.slice(2)).catch(reportScriptFailure);

@@ -13,6 +13,7 @@ async function main(): Promise<void> {
   const { ONLY = "", SHARD = "", RESUME, MINUTES } = process.env;
   // Several of the commands under test read variables with the same names.
   for (const name of ["ONLY", "RESUME", "MINUTES", "MAKEFLAGS"]) Reflect.deleteProperty(process.env, name);
+  Reflect.deleteProperty(process.env, "QUICK_TESTS");
   const steps = selectSteps(listLongTestSteps(), ONLY, SHARD);
   const deadline = Date.now() + Number(MINUTES || Infinity) * 60_000;
   if (Number.isNaN(deadline)) throw new Error(`MINUTES must be a number; got "${MINUTES}"`);

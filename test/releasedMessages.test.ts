@@ -23,6 +23,7 @@ import { ACCOUNTS_REPORT_SCHEMA } from "../api/wire/accountsReport";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../api/wire/users";
 import renamedSchemas from "./released/messages/renamedSchemas.json";
 import { arbitraryMessage } from "./released/messages/arbitrary";
+import { chooseTestSize } from "./kit/variants";
 
 type Schema = Parameters<typeof parseWireMessage>[0];
 type Check = (body: unknown, more?: unknown) => unknown;
@@ -128,7 +129,10 @@ describe.each(["23bafbb", "c43395c4", "182b52a9", "72e30824"])("messages from %s
 
 /** Runs a check on random messages, with a fixed seed. */
 const each = <Of extends Schema>(schema: Of, take: (message: InferMessage<Of>) => void): void =>
-  fc.assert(fc.property(arbitraryMessage(schema), take), { seed: 1, numRuns: 100 });
+  fc.assert(fc.property(arbitraryMessage(schema), take), {
+    seed: 1,
+    numRuns: chooseTestSize({ quick: 20, full: 100 }),
+  });
 
 describe.each(["23bafbb", "c43395c4"])("%s understands", (commit) => {
   const old = checksOf(commit);

@@ -49,3 +49,11 @@ jobs:
         with:
           name: out-${{ strategy.job-index }}
           path: out
+  docs:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
+      - run: make docs

@@ -7,6 +7,7 @@ import type { Pod } from "../../lib/kube/objects";
 import { KubeError } from "../../lib/kube/port";
 import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
+import { chooseTestSize, sampleVariants } from "../../test/kit/variants";
 
 const NATIVE = { message: "native accounts: legacy@%", unlessOption: "mysql_native_password" };
 const MAX_STEPS = 25;
@@ -77,8 +78,8 @@ class UpgradeWorld extends OperationTestHarness {
 
 describe("a failure at every step of the operation", { timeout: 120_000 }, () => {
   test.each(["before", "after"])("it completes when the controller dies %s any write", async (when) => {
-    let failAt = 0;
-    for (let writes = Infinity; writes > failAt++;) {
+    let failAt = 1;
+    for (let writes = Infinity; writes >= failAt; failAt += chooseTestSize({ quick: 5, full: 1 })) {
       const world = await UpgradeWorld.create();
       writes = 0;
       let isDead = false;
@@ -110,7 +111,7 @@ describe("a failure at every step of the operation", { timeout: 120_000 }, () =>
       [false, true].map((outage) => ({ instances, fault, outage })),
     ),
   );
-  test.each(cases)(
+  test.each(sampleVariants(cases, 3))(
     "a $fault never rolls back a converted primary (instances: $instances, outage: $outage)",
     async ({ instances, fault, outage }) => {
       const outcomes = new Set();

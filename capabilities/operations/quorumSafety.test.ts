@@ -9,6 +9,7 @@ import { expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
+import { chooseTestSize } from "../../test/kit/variants";
 
 type AgentUpdatePhase = "answers" | "silent";
 
@@ -157,7 +158,7 @@ test(
   "never disrupts two of three voters, and eventually completes all requested work",
   { timeout: 300_000 },
   async () => {
-    const runs = Number(process.env["SPARE_RUNS"] ?? 25);
+    const runs = Number(process.env["SPARE_RUNS"] ?? chooseTestSize({ quick: 4, full: 25 }));
     await fc.assert(
       fc.asyncProperty(fc.array(events, { minLength: 8, maxLength: 30 }), async (all) => {
         const w = new SlowWorld();

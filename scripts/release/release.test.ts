@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { renderSpdxDocument, parseDebianPackageList, parseNpmPackageList, formatPackageUrl } from "./sbom";
 import { getReleaseFileNames, findReleaseProblems, writeReleaseChecksums } from "./check";
+import { testOnLinux } from "../../test/kit/platform";
 
 let folder = "";
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "porpoise-release-"))));
@@ -25,7 +26,7 @@ async function writeRelease(version: string, manifest = version, chart = version
   await writeReleaseChecksums(folder);
 }
 
-test("a complete release passes verification and sha256sum --check", async () => {
+testOnLinux("it runs sha256sum")("a complete release passes verification and sha256sum --check", async () => {
   await writeRelease("1.2.3");
   expect(await findReleaseProblems(folder, "1.2.3")).toEqual([]);
   execFileSync("sha256sum", ["--check", "--quiet", "SHA256SUMS"], { cwd: folder });

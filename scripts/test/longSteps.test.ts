@@ -1,29 +1,12 @@
-import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import config from "../../vitest.config";
-import { CHECKOUT_ROOT } from "../lib/directories";
 import { explainSkippedTests, listLongTestSteps, selectSteps } from "./longSteps";
 import { runResumableSteps } from "./resume";
-import { listTestStages } from "./stages";
 
 const STEPS = listLongTestSteps();
 const listNames = (steps) => steps.map(({ name }) => name);
-
-test("every test file is run by `make test` or `make test-long`", () => {
-  const ciProjects = listNames(listTestStages("test").flat());
-  const ciPatterns = config.test.projects.flatMap(({ test: { name, include } }) =>
-    ciProjects.includes(name) ? include : [],
-  );
-  const covered = new Set([
-    ...globSync(ciPatterns, { cwd: CHECKOUT_ROOT }),
-    ...listNames(STEPS).map((name) => name.split(" ")[0]),
-  ]);
-  const files = globSync("test/**/*.test.ts", { cwd: CHECKOUT_ROOT });
-  expect(files.length).toBeGreaterThan(200);
-  expect(files.filter((file) => !covered.has(file))).toEqual([]);
-});
 
 test("the shards together run each step exactly once", () => {
   const sharded = ["1/3", "2/3", "3/3"].flatMap((shard) => listNames(selectSteps(STEPS, "", shard)));

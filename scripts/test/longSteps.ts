@@ -1,10 +1,13 @@
-/** Lists every test that CI does not run: one step per test file, and one per fault campaign or other command. */
+/**
+ * Lists every test and variant that CI does not run. There is a step for each long test file, for each project
+ * of which CI runs only a part, and for each fault campaign or other command.
+ */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { removeDrillResults } from "../../test/drills/results";
 import { CHECKOUT_ROOT } from "../lib/directories";
 import { listSeriesTestFiles } from "./series";
-import { defineCommandStep, defineVitestStep, type TestStep } from "./steps";
+import { defineCommandStep, defineScriptStep, defineVitestStep, type TestStep } from "./steps";
 import type { TestStepOutcome } from "./summary";
 
 const RELEASES = ["23bafbb", "c43395c4", "182b52a9", "72e30824"];
@@ -33,17 +36,17 @@ export function explainSkippedTests(outcome: TestStepOutcome): TestStepOutcome {
   };
 }
 
-const withSkipReasons = (name: string, { minutes, run }: TestStep): TestStep => ({
+const withSkipReasons = (name: string, step: TestStep): TestStep => ({
+  ...step,
   name,
-  minutes,
-  run: (...args) => run(...args).then(explainSkippedTests),
+  run: (...args) => step.run(...args).then(explainSkippedTests),
 });
 
 function defineFileStep(project: string, file: string, series?: string): TestStep {
   const name = series ? `${file} on MySQL ${series}` : file;
   const step = withSkipReasons(
     name,
-    defineVitestStep(project, 90, [file], series ? [`MYSQL=${series}`] : []),
+    defineVitestStep(project, 90, { files: [file], environment: series ? [`MYSQL=${series}`] : [] }),
   );
   return file.includes("/proxysql") ? requireProxysql(step) : step;
 }
@@ -55,10 +58,13 @@ const defineFileSteps = (project: string, folder: string): TestStep[] =>
     .sort()
     .map((file) => defineFileStep(project, file, STARTS_ON_MYSQL_8_0.test(file) ? "8.0" : undefined));
 
+const defineProjectStep = (project: string): TestStep =>
+  withSkipReasons(`all ${project} tests`, defineVitestStep(project, 90));
+
 /** The drills take an hour, so a resumed run repeats only those that have not passed. */
 function defineDrillStep(): TestStep {
   const name = "test/drills/long/drills.test.ts";
-  const step = defineVitestStep("drills", 240, [name], ["RESUME=1"]);
+  const step = defineVitestStep("drills", 240, { files: [name], environment: ["RESUME=1"] });
   return { ...withSkipReasons(name, step), reset: removeDrillResults };
 }
 
@@ -74,6 +80,8 @@ function requireProxysql(step: TestStep): TestStep {
 
 /** The steps that need the sandbox come last, because even an idle sandbox takes CPU time from other tests. */
 export const listLongTestSteps = (): readonly TestStep[] => [
+  defineProjectStep("unit"),
+  defineProjectStep("process"),
   ...defineFileSteps("console", "test/console"),
   ...defineFileSteps("process-long", "test/process/long"),
   ...defineFileSteps("installation", "test/installation"),
@@ -86,9 +94,12 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   defineFileStep("process", "test/process/", "8.4"),
   defineFileStep("process-long", "test/process/long/failover/groupTopology.test.ts", "8.4"),
   defineMakeStep("test-sim FROM=1", 90),
+  defineMakeStep("test-fuzz SEED=1 MINUTES=5", 20),
   defineMakeStep("test-mutants", 60),
   defineMakeStep("test-model", 90),
   defineMakeStep("test-store-model", 60),
+  defineScriptStep("one fault of each kind", 30, "test/faults/main.ts", "ci"),
+  defineScriptStep("one fault of each kind in a group", 30, "test/faults/main.ts", "ci", "group"),
   defineMakeStep("test-faults N=42 SEED=7 MEMBERS=3,2+witness,5", 90),
   ...["async", "group", "writers"].map((topology) =>
     defineMakeStep(`test-faults SEED=7 TOPOLOGY=${topology}`, 60),
@@ -99,6 +110,7 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   defineMakeStep("test-statements", 90),
   defineMakeStep("test-sweep SEED=1", 240),
   defineMakeStep("test-arm64", 60),
+  defineProjectStep("e2e"),
   ...defineFileSteps("e2e-long", "test/e2e/long"),
   defineFileStep("e2e", "test/e2e/", "8.4"),
   ...defineFileSteps("changes", "test/e2e/changes"),

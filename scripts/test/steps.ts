@@ -19,6 +19,8 @@ export interface TestStep {
   /** The time limit. It allows for a machine that is four times slower than an idle one with two cores. */
   readonly minutes: number;
   readonly run: (minutes: number, print?: (output: string) => void) => Promise<TestStepOutcome>;
+  /** The tests that a Vitest step runs. */
+  readonly selection?: VitestStepOptions & { readonly project: string };
   /** Deletes the progress that the step saves itself. A run that is not resumed calls this first. */
   readonly reset?: () => void;
 }
@@ -43,22 +45,42 @@ export const defineScriptStep = (name: string, minutes: number, ...commandLine: 
   defineCommandStep(name, minutes, getToolPath("tsx"), ...commandLine);
 
 /**
- * Defines a step that runs a Vitest project, or only the given `files`. A missing or empty JSON report is a
- * failure. Like `npx vitest`, it uses the pods' Node.js, because the host's may be older.
+ * Lowers the priority of a command. Linux can share the CPU between sessions (autogroups) before it considers
+ * a process's own priority, and each step is a session, so both priorities are lowered.
+ */
+const LOWEST_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"';
+
+/** Defines a step that yields the CPU to all other steps. Its command must not depend on timing. */
+export const defineBackgroundStep = (
+  name: string,
+  minutes: number,
+  ...commandLine: CommandWithArgs
+): TestStep => defineCommandStep(name, minutes, "sh", "-c", LOWEST_PRIORITY, "sh", ...commandLine);
+
+export interface VitestStepOptions {
+  /** Defaults to the project's name. */
+  readonly name?: string;
+  /** Selects the files whose path contains one of these. By default, all files run. */
+  readonly files?: readonly string[];
+  /** The paths of files that do not run. */
+  readonly excluded?: readonly string[];
+  /** Variables, as `NAME=value`. */
+  readonly environment?: readonly string[];
+}
+
+/**
+ * Defines a step that runs a Vitest project. A missing or empty JSON report is a failure. Like `npx vitest`,
+ * it uses the pods' Node.js, because the host's may be older.
  */
 export function defineVitestStep(
   project: string,
   minutes: number,
-  files: readonly string[] = [],
-  environment: readonly string[] = [],
+  options: VitestStepOptions = {},
 ): TestStep {
+  const { name = project, files = [], excluded = [], environment = [] } = options;
   // Two selections of one project's files may run concurrently in one checkout.
-  const report = join(
-    CHECKOUT_ROOT,
-    "out",
-    "test",
-    `${project}${files.length > 0 ? `-${process.pid}` : ""}.json`,
-  );
+  const suffix = files.length > 0 ? `-${process.pid}` : "";
+  const report = join(CHECKOUT_ROOT, "out", "test", `${name.replaceAll(/\W+/g, "-")}${suffix}.json`);
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
   const commandLine: CommandWithArgs = [
     "env",
@@ -69,11 +91,13 @@ export function defineVitestStep(
     "--project",
     project,
     ...reporters,
+    ...excluded.map((file) => `--exclude=${file}`),
     ...files,
   ];
   return {
-    name: project,
+    name,
     minutes,
+    selection: { project, ...options },
     run: async (limitMinutes, print) => {
       rmSync(report, { force: true });
       const code = await runWithTimeLimit(commandLine, limitMinutes, print);

@@ -51,6 +51,13 @@ test("the summary lists failures first, then each step's duration and the total"
   ]);
 });
 
+test("the summary shows when a step started, because steps can overlap", () => {
+  const result = { name: "e2e", minutes: 4, startMinute: 9.96, passed: 7, failed: 0 };
+  expect(formatTestSummary([result], 14)[0]).toBe(
+    "  ok  e2e                            4.0 min from 10.0  7 passed, 0 failed",
+  );
+});
+
 test("the summary lists each failed test with the start of its error message", () => {
   const long = Array.from({ length: 40 }, (_, at) => `line ${at}`).join("\n");
   const found = listTestFailures({

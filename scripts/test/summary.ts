@@ -16,6 +16,8 @@ export interface TestStepOutcome extends TestCounts {
 export interface TestStepResult extends TestStepOutcome {
   readonly name: string;
   readonly minutes: number;
+  /** When the step started, in minutes after the start of the command. */
+  readonly startMinute?: number;
 }
 
 /** The fields of Vitest's JSON report that the summary uses. */
@@ -56,11 +58,19 @@ export function formatTestSummary(results: readonly TestStepResult[], minutes: n
     ...results.flatMap(({ skipped = [] }) => skipped.map((title) => `SKIP  ${title}`)),
     ...results.flatMap(({ failures = [] }) => failures.map((failure) => `FAIL  ${failure}`)),
     ...results.map((result) =>
-      line(result.failed > 0 ? "FAIL" : "ok", result.name, result.minutes, `  ${formatTestTotals([result])}`),
+      line(
+        result.failed > 0 ? "FAIL" : "ok",
+        result.name,
+        result.minutes,
+        `${formatStart(result)}  ${formatTestTotals([result])}`,
+      ),
     ),
     line("", "all", minutes),
   ];
 }
+
+const formatStart = ({ startMinute }: TestStepResult): string =>
+  startMinute === undefined ? "" : ` from ${startMinute.toFixed(1).padStart(4)}`;
 
 /** Formats the last line of every test command. */
 export function formatTestTotals(all: readonly TestStepOutcome[]): string {

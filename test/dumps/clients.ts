@@ -1,10 +1,10 @@
 /** Runs the MySQL clients from the image of the tested series without a chroot. */
 import { join } from "node:path";
+import { unpackImageRoot } from "../../sandbox/images";
 import {
   IS_TESTING_SHIPPED_SERIES,
   buildMysqlProgramCommand as getSeriesCommand,
 } from "../kit/process/mysqlPackage";
-import { ensureDumpChroot } from "./servers";
 
 /** Returns the executable and leading arguments of each client. */
 export async function resolveMysqlClientCommands(): Promise<
@@ -12,7 +12,7 @@ export async function resolveMysqlClientCommands(): Promise<
 > {
   if (!IS_TESTING_SHIPPED_SERIES)
     return { mysql: getSeriesCommand("usr/bin/mysql"), mysqldump: getSeriesCommand("usr/bin/mysqldump") };
-  const root = await ensureDumpChroot("mysql");
+  const root = await unpackImageRoot("mysql");
   const libraries = ["usr/lib/x86_64-linux-gnu", "usr/lib/mysql/private"].map((each) => join(root, each));
   const loader = join(root, "usr/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2");
   const program = (name: string): string[] => [

@@ -109,12 +109,12 @@ const planLeaderFault = (fault: ClusterFaultName): NamedFault => ({
   deposes: true,
 });
 
-/** One fault of each kind: process, pod, network, node, disk, data and power. */
+/** One fault of each kind: process, network, pod, node, disk, data and power. */
 const CI_FAULTS: readonly NamedFault[] = [
   planLeaderFault("mysqld-sigkill"),
+  planLeaderFault("isolated"),
   planLeaderFault("agent-sigkill"),
   planLeaderFault("pod-frozen"),
-  planLeaderFault("isolated"),
   planLeaderFault("node-lost"),
   planLeaderFault("disk-full"),
   { fault: "volume-lost", on: "follower", lastsMs: 500 },
@@ -136,9 +136,13 @@ const CI_GROUP_FAULTS: readonly NamedFault[] = [
   { fault: "volume-lost", on: "follower", lastsMs: 500 },
 ];
 
-/** The run for `make test`: one three-member cluster with a fixed sequence of faults. */
-export function buildCiFaultCampaign({ isGroup = false } = {}): FaultCampaign {
-  const incidents = (isGroup ? CI_GROUP_FAULTS : CI_FAULTS).map((named, at): FaultIncidentPlan => {
+/**
+ * One three-member cluster with a fixed sequence of faults. `make test` injects the first `count` of them, and
+ * `make test-long` all of them.
+ */
+export function buildCiFaultCampaign({ isGroup = false, count = Infinity } = {}): FaultCampaign {
+  const faults = (isGroup ? CI_GROUP_FAULTS : CI_FAULTS).slice(0, count);
+  const incidents = faults.map((named, at): FaultIncidentPlan => {
     const seed = at + 1;
     return { number: seed, seed, load: "none", first: { ...named, delayMs: 300, seed } };
   });

@@ -2,7 +2,7 @@
  * `make test-faults N=… SEED=… [MEMBERS=1|2|3|5|2+witness] [FAULT=…] [TOPOLOGY=async|group|writers]
  * [DURABILITY=disk]`: injects faults into real agents and mysqlds. Prints a line per incident and a table by
  * fault, and writes out/faults.json. The first failed incident stops the run and saves diagnostics in
- * out/faults-failure/. The arguments `ci` and `ci group` select the faults that `make test` runs.
+ * out/faults-failure/. The arguments `ci` and `ci group` select fixed sequences of faults.
  */
 import { join } from "node:path";
 import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../kit/command/environment";
@@ -21,6 +21,7 @@ import { buildLinearizabilityChecker } from "./history";
 import type { FaultHarnessSettings } from "./cluster";
 import { usesGroupReplication, TOPOLOGY_INTENTS } from "./topologies";
 import type { DataVolumeBacking } from "./member";
+import { chooseTestSize } from "../kit/variants";
 
 const ROOT = join(__dirname, "..", "..");
 /** The checkout whose agents are tested. Defaults to this checkout. */
@@ -33,7 +34,8 @@ async function main(): Promise<void> {
     ? "group"
     : readChoiceFromEnv("TOPOLOGY", "raft", TOPOLOGY_INTENTS);
   const isGroup = usesGroupReplication(topology);
-  const runs = isCi ? buildCiFaultCampaign({ isGroup }) : readFaultCampaign(process.env);
+  const count = chooseTestSize({ quick: 2, full: Infinity });
+  const runs = isCi ? buildCiFaultCampaign({ isGroup, count }) : readFaultCampaign(process.env);
   if (directory === undefined) {
     // Building the checker needs the host's network.
     await buildLinearizabilityChecker();

@@ -3,10 +3,11 @@ import { expect, test } from "vitest";
 import { readPositiveNumberFromEnv } from "../kit/command/environment";
 import { runSeed } from "./sequences";
 import { QUICK_FORM } from "./simulated/environment";
+import { chooseTestSize } from "../kit/variants";
 
 const firstSeed = readPositiveNumberFromEnv("SEED", 1);
 const seeds = Array.from(
-  { length: readPositiveNumberFromEnv("SEQUENCES", 60) },
+  { length: readPositiveNumberFromEnv("SEQUENCES", chooseTestSize({ quick: 12, full: 60 })) },
   (_, index) => firstSeed + index,
 );
 

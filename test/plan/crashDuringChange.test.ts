@@ -6,6 +6,7 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { CrashInjectingCluster, type CrashAtWrite } from "./crashingController";
+import { chooseTestSize } from "../kit/variants";
 
 const BEFORE: MySQLClusterSpec = {
   instances: 3,
@@ -36,7 +37,7 @@ async function simulateChange(fault?: CrashAtWrite): Promise<CrashInjectingClust
 const CRASH_TARGETS = ["controller", "primary's node", "replica's node"] as const;
 const CRASH_TIMINGS = ["before", "after"] as const;
 /** The distance between the writes that are tried. */
-const STEP = process.env["KILLS"] === "all" ? 1 : 12;
+const STEP = process.env["KILLS"] === "all" ? 1 : chooseTestSize({ quick: 36, full: 12 });
 
 test("a change converges to the same state after a crash at any write", { timeout: 600_000 }, async () => {
   const undisturbed = await simulateChange();

@@ -10,8 +10,9 @@ import { computeChangePlan, type OutdatedMember, type ChangePlanStep } from "../
 import { planAndApplyChange, type ChangePlanner } from "./effects";
 import { arbitrarySpecPairs, arbitraryEmptyDirSpecPairs, type ClusterSpecPair } from "./specPairs";
 import { ConvergingClusterSimulation } from "./simulatedCluster";
+import { chooseTestSize } from "../kit/variants";
 
-const RUNS = Number(process.env["PLAN_RUNS"] ?? 50);
+const RUNS = Number(process.env["PLAN_RUNS"] ?? chooseTestSize({ quick: 5, full: 50 }));
 const SEED = Number(process.env["PLAN_SEED"] ?? 5);
 const choices = fc.array(fc.nat({ max: 7 }), { minLength: 3, maxLength: 6 });
 

@@ -13,6 +13,7 @@ import { buildShopCluster } from "../samples/webhookCluster";
 import { reviewClusterChange } from "../../webhooks/mysqlcluster/validate";
 import { FIELDS_TESTED_ELSEWHERE, SPEC_FIELD_CASES } from "./specFields";
 import { ConvergingClusterSimulation } from "./simulatedCluster";
+import { sampleVariants } from "../kit/variants";
 
 /** Objects that the controller does not create, or that it rewrites on every reconcile. */
 const IGNORED_KINDS = /^(Event|MySQLCluster|Pod|EndpointSlice) /;
@@ -78,7 +79,7 @@ const listAdmissionErrors = (after: MySQLClusterSpec, before: MySQLClusterSpec):
     .filter(({ severity }) => severity === "error")
     .map(formatValidationProblem);
 
-test.each(SPEC_FIELD_CASES)(
+test.each(sampleVariants(SPEC_FIELD_CASES, 3))(
   "setting, changing and removing $name gives the same state as a new cluster",
   { timeout: 60_000 },
   async ({ base = {}, one, other, isState }) => {

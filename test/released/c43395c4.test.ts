@@ -19,6 +19,7 @@ import { prepareMysqlPackage } from "../kit/process/mysqlPackage";
 import { resolveMysqlClientCommands } from "../dumps/clients";
 import { ReleasedMember, type RunStatement, type ReleasedMemberOptions } from "./member";
 import { ReleaseFixtures } from "./fixtures";
+import { sampleVariants } from "../kit/variants";
 
 const released = new ReleaseFixtures("c43395c4");
 const install = prepareMysqlPackage();
@@ -67,7 +68,7 @@ describe.each([
   });
 
   const [base, dump] = [`${cluster}/base`, `${cluster}/dump`];
-  test.each<[string, Pick<RestoreJobConfig, "path" | "to">, readonly { readonly id: number }[]]>([
+  const restores: [string, Pick<RestoreJobConfig, "path" | "to">, readonly { readonly id: number }[]][] = [
     ["restores the physical backup", { path: base }, [BEFORE, ABROAD]],
     ["restores the dump", { path: dump }, [BEFORE, ABROAD]],
     [
@@ -76,29 +77,34 @@ describe.each([
       [BEFORE, ABROAD, CALLED, AFTER],
     ],
     ["restores to the latest transaction", { path: cluster, to: { latest: true } }, LATEST],
-  ])("%s", async (_, { path = "", to }, entries) => {
-    const [only = ""] = path === cluster ? [""] : listLeftoverFiles(join(directory, name, path));
-    const data = join(directory, "volume");
-    rmSync(data, { recursive: true, force: true });
-    const config = { ...found, ...(to && { to }), path: join(path, only), data, clients };
-    const { ended } = startBackupJobProcess(
-      directory,
-      "restore",
-      prepareRestoreJobConfig({ directory, install }, config),
-    );
-    const { code, result } = await ended;
-    expect({ code, result }).toMatchObject({ code: 0 });
-    const program = {
-      command: [writeMysqldWrapperScript(directory, install)],
-      signal: new AbortController().signal,
-    };
-    const server = await JobMysqld.start(program, join(data, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);
-    try {
-      await expectEntries((statement) => server.query(statement), entries);
-    } finally {
-      await server.kill();
-    }
-  });
+  ];
+  // A quick run takes every second restore. With the order reversed for one store, it still tries each kind.
+  test.each(sampleVariants(secret === undefined ? restores.toReversed() : restores, 2))(
+    "%s",
+    async (_, { path = "", to }, entries) => {
+      const [only = ""] = path === cluster ? [""] : listLeftoverFiles(join(directory, name, path));
+      const data = join(directory, "volume");
+      rmSync(data, { recursive: true, force: true });
+      const config = { ...found, ...(to && { to }), path: join(path, only), data, clients };
+      const { ended } = startBackupJobProcess(
+        directory,
+        "restore",
+        prepareRestoreJobConfig({ directory, install }, config),
+      );
+      const { code, result } = await ended;
+      expect({ code, result }).toMatchObject({ code: 0 });
+      const program = {
+        command: [writeMysqldWrapperScript(directory, install)],
+        signal: new AbortController().signal,
+      };
+      const server = await JobMysqld.start(program, join(data, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);
+      try {
+        await expectEntries((statement) => server.query(statement), entries);
+      } finally {
+        await server.kill();
+      }
+    },
+  );
 });
 
 describe("opens the data volume", () => {

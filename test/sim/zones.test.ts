@@ -5,8 +5,9 @@ import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
 import type { SimulatedMember } from "./member";
 import { runFaultSchedule, settleSimulation } from "./schedule";
 import type { ClusterSimulation } from "./simulation";
+import { chooseTestSize } from "../kit/variants";
 
-const SEEDS = 25;
+const SEEDS = chooseTestSize({ quick: 5, full: 25 });
 
 /** Puts the first `firstZoneSize` instances in one zone and the rest in another. */
 const buildZoneRule = (

@@ -6,6 +6,7 @@ import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { AccountsTestHarness } from "../../../test/kit/controller/accountsHarness";
 import type { Secret } from "../../../lib/kube/objects";
 import type { UserResource } from "./resources";
+import { chooseTestSize } from "../../../test/kit/variants";
 
 let w: AccountsTestHarness;
 
@@ -311,9 +312,11 @@ test("ensure: absent drops the account and keeps the MySQLUser", async () => {
   expect(w.describeStatus("MySQLUser retail/api")).toBe("Ready: Account api does not exist in MySQL.");
 });
 
-test("sends 500 users to the agent in one document", async () => {
-  for (let at = 0; at < 500; at += 1) w.applyUser(`u${at}`);
+const USER_COUNT = chooseTestSize({ quick: 50, full: 500 });
+
+test(`sends ${USER_COUNT} users to the agent in one document`, async () => {
+  for (let at = 0; at < USER_COUNT; at += 1) w.applyUser(`u${at}`);
   await w.reconcile(1);
-  expect(w.agents.wantedAccounts?.users).toHaveLength(500);
-  expect(w.describeStatus("MySQLUser retail/u499")).toContain("Ready");
+  expect(w.agents.wantedAccounts?.users).toHaveLength(USER_COUNT);
+  expect(w.describeStatus(`MySQLUser retail/u${USER_COUNT - 1}`)).toContain("Ready");
 }, 120_000);

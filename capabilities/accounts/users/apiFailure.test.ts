@@ -9,6 +9,7 @@ import {
   type Secret,
 } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
+import { sampleVariants } from "../../../test/kit/variants";
 
 const ERRORS = {
   quota: [403, 'secrets "x" is forbidden: exceeded quota: few, requested: count/secrets=1'],
@@ -98,7 +99,7 @@ const object = (w: RefusingAccounts) => w.find(BAD) ?? w.find("MySQLDatabase ret
 const isDone = (w: RefusingAccounts) => object(w) === undefined || object(w).status?.phase === "Ready";
 
 describe.each(Object.keys(SCENARIOS))("%s", (scenario) => {
-  test.each(Object.keys(ERRORS) as ErrorName[])(
+  test.each(sampleVariants(Object.keys(ERRORS) as ErrorName[], 2))(
     "an API error (%s) on any request blocks no other resource",
     async (error) => {
       const baseline = new RefusingAccounts();

@@ -14,10 +14,11 @@ import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import { reconcileCluster } from "../../core/run/reconcile";
 import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
+import { sampleVariants } from "../../../test/kit/variants";
 
 const MAX_RECONCILES = 40;
-/** Each write costs two whole restores. Small batches keep every test far below the time limit. */
-const WRITES_PER_TEST = 4;
+/** A quick run injects one in this many failures. The number is odd, so that both timings occur. */
+const SAMPLING_INTERVAL = 17;
 
 class InterruptedRestores extends RestoreTestHarness {
   writes = 0;
@@ -203,19 +204,16 @@ describe.each<[string, Scenario]>([
   const undisturbed = new InterruptedRestores();
   const expected = await scenario(undisturbed, () => undisturbed.failWrite(0, "before"));
   expect(undisturbed.writes).toBeGreaterThan(10);
-  for (let first = 1; first <= undisturbed.writes; first += WRITES_PER_TEST) {
-    const last = Math.min(first + WRITES_PER_TEST - 1, undisturbed.writes);
-    test(`completes when one of writes ${first} to ${last} fails`, async () => {
-      for (let number = first; number <= last; number += 1)
-        for (const when of ["before", "after"] as const) {
-          const w = new InterruptedRestores();
-          await expect(
-            scenario(w, () => w.failWrite(number, when)),
-            `failure ${when} write ${number}`,
-          ).resolves.toEqual(expected);
-        }
-    });
-  }
+  const failures = Array.from({ length: undisturbed.writes }, (_write, index) =>
+    (["before", "after"] as const).map((when) => [index + 1, when] as const),
+  ).flat();
+  test.each(sampleVariants(failures, SAMPLING_INTERVAL))(
+    "completes when write %i fails %s it takes effect",
+    async (number, when) => {
+      const w = new InterruptedRestores();
+      await expect(scenario(w, () => w.failWrite(number, when))).resolves.toEqual(expected);
+    },
+  );
 });
 
 test("keeps the error of a failed database swap visible until a retry succeeds", async () => {

@@ -12,6 +12,7 @@ import {
 } from "../../../test/kit/controller/clusterHarness";
 import { KubeError, type KubeClient } from "../../../lib/kube/port";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
+import { sampleVariants } from "../../../test/kit/variants";
 
 type Rejection = readonly [status: number, reason: string];
 
@@ -76,7 +77,7 @@ test("the rejection cases cover every kind that a cluster owns", async () => {
 
 const cases = KINDS.flatMap((kind) => Object.entries(REASONS).map(([name, why]) => ({ kind, name, why })));
 
-describe.each(cases)("$kind rejected by $name", ({ kind, why }) => {
+describe.each(sampleVariants(cases, 3))("$kind rejected by $name", ({ kind, why }) => {
   test("a running cluster still applies other changes and deletions, and reports the reason once", async () => {
     const w = new RejectingCluster();
     await w.createReadyCluster(SPEC);

@@ -7,6 +7,7 @@ import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness"
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
+import { sampleVariants } from "../../../test/kit/variants";
 
 const buildNode = (name: string, memory = "24Gi") => ({
   apiVersion: "v1",
@@ -120,72 +121,77 @@ const HOST = "kubernetes.io/hostname";
 const RELABEL = { pod: { labels: { team: "a" } } };
 const PULL_FAILURE = { waiting: { reason: "ErrImagePull" } };
 
-describe.each([1, 3])("a cluster of %i keeps its pods, and recovers after a revert", (instances) => {
-  test.each<[string, object]>([
-    ["resources.requests.memory: no node has 200Gi", memory("200Gi")],
-    ["resources.requests.cpu: no node has 500 ", { resources: { requests: { cpu: "500" } } }],
-    ["pod.nodeSelector: no node has the labels", { pod: { nodeSelector: { disk: "typo" } } }],
-    [
-      "pod.affinity.nodeAffinity",
-      {
-        pod: {
-          affinity: {
-            nodeAffinity: {
-              [REQUIRED]: {
-                nodeSelectorTerms: [{ matchExpressions: [{ key: HOST, operator: "NotIn", values: ["a"] }] }],
+describe.each(sampleVariants([3, 1], 2))(
+  "a cluster of %i keeps its pods, and recovers after a revert",
+  (instances) => {
+    test.each<[string, object]>([
+      ["resources.requests.memory: no node has 200Gi", memory("200Gi")],
+      ["resources.requests.cpu: no node has 500 ", { resources: { requests: { cpu: "500" } } }],
+      ["pod.nodeSelector: no node has the labels", { pod: { nodeSelector: { disk: "typo" } } }],
+      [
+        "pod.affinity.nodeAffinity",
+        {
+          pod: {
+            affinity: {
+              nodeAffinity: {
+                [REQUIRED]: {
+                  nodeSelectorTerms: [
+                    { matchExpressions: [{ key: HOST, operator: "NotIn", values: ["a"] }] },
+                  ],
+                },
               },
             },
           },
         },
-      },
-    ],
-    [
-      "pod.affinity.podAffinity",
-      {
-        pod: {
-          affinity: {
-            podAffinity: {
-              [REQUIRED]: [{ topologyKey: HOST, labelSelector: { matchLabels: { app: "typo" } } }],
+      ],
+      [
+        "pod.affinity.podAffinity",
+        {
+          pod: {
+            affinity: {
+              podAffinity: {
+                [REQUIRED]: [{ topologyKey: HOST, labelSelector: { matchLabels: { app: "typo" } } }],
+              },
             },
           },
         },
-      },
-    ],
-    [
-      "no node has the label typo",
-      {
-        pod: {
-          topologySpreadConstraints: [
-            { maxSkew: 1, topologyKey: "typo", whenUnsatisfiable: "DoNotSchedule" },
-          ],
+      ],
+      [
+        "no node has the label typo",
+        {
+          pod: {
+            topologySpreadConstraints: [
+              { maxSkew: 1, topologyKey: "typo", whenUnsatisfiable: "DoNotSchedule" },
+            ],
+          },
         },
-      },
-    ],
-    ["pod.env[T]: Secret typo does not exist", { pod: { env: fromSecret("typo", "token") } }],
-    [
-      "pod.sidecars[ship].env[T]: Secret keys has no key typo",
-      { pod: { sidecars: [{ name: "ship", image: "ship", env: fromSecret("keys", "typo") }] } },
-    ],
-    ["pod.envFrom: ConfigMap typo", { pod: { envFrom: [{ configMapRef: { name: "typo" } }] } }],
-    [
-      "pod.volumes[v]: PersistentVolumeClaim typo",
-      { pod: { volumes: [{ name: "v", persistentVolumeClaim: { claimName: "typo" } }] } },
-    ],
-  ])("%s", async (message, mistake) => {
-    const shop = await start(instances);
-    await shop.change(mistake);
-    shop.expectHeld(message);
-    await shop.expectRevertToRecover();
-  });
+      ],
+      ["pod.env[T]: Secret typo does not exist", { pod: { env: fromSecret("typo", "token") } }],
+      [
+        "pod.sidecars[ship].env[T]: Secret keys has no key typo",
+        { pod: { sidecars: [{ name: "ship", image: "ship", env: fromSecret("keys", "typo") }] } },
+      ],
+      ["pod.envFrom: ConfigMap typo", { pod: { envFrom: [{ configMapRef: { name: "typo" } }] } }],
+      [
+        "pod.volumes[v]: PersistentVolumeClaim typo",
+        { pod: { volumes: [{ name: "v", persistentVolumeClaim: { claimName: "typo" } }] } },
+      ],
+    ])("%s", async (message, mistake) => {
+      const shop = await start(instances);
+      await shop.change(mistake);
+      shop.expectHeld(message);
+      await shop.expectRevertToRecover();
+    });
 
-  test("an image that cannot be pulled", async () => {
-    const shop = await start(instances);
-    await shop.change({ image: "typo:9.7" });
-    await shop.finishTrial({ mysql: PULL_FAILURE });
-    shop.expectHeld("image or version: image typo:9.7 cannot be pulled");
-    await shop.expectRevertToRecover();
-  });
-});
+    test("an image that cannot be pulled", async () => {
+      const shop = await start(instances);
+      await shop.change({ image: "typo:9.7" });
+      await shop.finishTrial({ mysql: PULL_FAILURE });
+      shop.expectHeld("image or version: image typo:9.7 cannot be pulled");
+      await shop.expectRevertToRecover();
+    });
+  },
+);
 
 test.each<[string, object]>([
   ["a new label", RELABEL],

@@ -1,4 +1,4 @@
-/** Runs one of the disaster drills (test/drills) in CI. */
+/** Runs one of the disaster drills (test/drills) with a single instance. */
 import { test } from "vitest";
 import { TOTAL_LOSS_DRILL } from "../../drills/rows/lostMembers";
 import { DrillRunner } from "../../drills/runner";

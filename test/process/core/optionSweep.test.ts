@@ -7,6 +7,7 @@
 import { expect, test } from "vitest";
 import { runOptionTrial } from "../../sweep/trial";
 import { groupOptionSettings, isChangeableAfterCreation } from "../../sweep/values";
+import { sampleVariants } from "../../kit/variants";
 
 const SEED = Number(process.env["SEED"] || 20_808);
 const SIZE = 250;
@@ -17,7 +18,7 @@ const groups = groupOptionSettings(SEED, { size: SIZE, isWanted: isChangeableAft
   }),
 );
 
-test.each(groups)(
+test.each(sampleVariants(groups, groups.length))(
   `mysqld works with non-default option group $at (make test-sweep SEED=${SEED} GROUP=${SIZE} WAY=start)`,
   async ({ settings }) => {
     expect(settings.length).toBeGreaterThan(SIZE / 2);

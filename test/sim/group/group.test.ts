@@ -2,8 +2,9 @@
 import { expect, test } from "vitest";
 import { createSeededRandom, type RandomNumberSource } from "../../kit/random";
 import { GROUP_SIMULATION_TICK_MS, GroupReplicationSimulation } from "./simulation";
+import { chooseTestSize } from "../../kit/variants";
 
-const SEEDS = Number(process.env["GROUP_SEEDS"] ?? 60);
+const SEEDS = Number(process.env["GROUP_SEEDS"] ?? chooseTestSize({ quick: 20, full: 60 }));
 
 function run(simulation: GroupReplicationSimulation, ms: number, each: () => void = () => undefined): void {
   for (let passed = 0; passed < ms; passed += GROUP_SIMULATION_TICK_MS) {

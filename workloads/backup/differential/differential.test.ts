@@ -20,6 +20,8 @@ import { openBackupStore } from "../store/open";
 import { StoreError, type BackupObjectStore } from "../store/store";
 import { deleteBackupUnlessNeeded, summariseDifferentials } from "./dependants";
 import { PAGE_BYTES } from "./pageHashes";
+import { testOnLinux } from "../../../test/kit/platform";
+import { chooseTestSize } from "../../../test/kit/variants";
 
 const [OLDER, FULL, DIFFERENTIAL] = ["shop/base/0", "shop/base/1", "shop/base/2"];
 const KEY = Buffer.alloc(32, 7);
@@ -33,11 +35,13 @@ function changePages(file: Buffer, ...pages: readonly number[]): Buffer {
   return changed;
 }
 
+const UPDATED_FILE_PAGES = chooseTestSize({ quick: 100, full: 300 });
+
 const BEFORE = {
   "a/dropped.ibd": randomPages(3),
   "a/grown.ibd": randomPages(2.5),
   "a/shrunk.ibd": randomPages(9),
-  "a/updated.ibd": randomPages(300),
+  "a/updated.ibd": randomPages(UPDATED_FILE_PAGES),
   "a.ibd": randomPages(2),
   "becomes a folder": randomPages(1),
   empty: Buffer.alloc(0),
@@ -47,7 +51,7 @@ const AFTER = {
   "a/grown.ibd": Buffer.concat([BEFORE["a/grown.ibd"], randomPages(1.5)]),
   "a/néw\n.ibd": randomPages(1),
   "a/shrunk.ibd": BEFORE["a/shrunk.ibd"].subarray(0, 4 * PAGE_BYTES),
-  "a/updated.ibd": changePages(BEFORE["a/updated.ibd"], 0, 63, 64, 299),
+  "a/updated.ibd": changePages(BEFORE["a/updated.ibd"], 0, 63, 64, UPDATED_FILE_PAGES - 1),
   "a.ibd": BEFORE["a.ibd"],
   "becomes a folder": null,
   empty: Buffer.alloc(0),
@@ -115,22 +119,25 @@ describe.each([
     expect(await backups.restore("2", { key, store })).toEqual(digestFiles(AFTER));
   });
 
-  test("is extracted by the commands in the manual", async () => {
-    await takeBoth(key);
-    const run = (path: string, mark: string) =>
-      execFileSync(
-        "bash",
-        ["-euo", "pipefail", "-c", readDocCommands(mark, "manual-restore.md").join("\n")],
-        {
-          cwd: backups.locate(path),
-          env: { ...process.env, KEY: key?.toString("hex") },
-        },
-      );
-    run(FULL, key ? "decrypt" : "unpack");
-    run(DIFFERENTIAL, "save the merge script");
-    run(DIFFERENTIAL, key ? "decrypt and merge" : "merge");
-    expect(digestDirectory(backups.locate(DIFFERENTIAL, "data"))).toEqual(digestFiles(AFTER));
-  });
+  testOnLinux("the commands are written for the GNU tools")(
+    "is extracted by the commands in the manual",
+    async () => {
+      await takeBoth(key);
+      const run = (path: string, mark: string) =>
+        execFileSync(
+          "bash",
+          ["-euo", "pipefail", "-c", readDocCommands(mark, "manual-restore.md").join("\n")],
+          {
+            cwd: backups.locate(path),
+            env: { ...process.env, KEY: key?.toString("hex") },
+          },
+        );
+      run(FULL, key ? "decrypt" : "unpack");
+      run(DIFFERENTIAL, "save the merge script");
+      run(DIFFERENTIAL, key ? "decrypt and merge" : "merge");
+      expect(digestDirectory(backups.locate(DIFFERENTIAL, "data"))).toEqual(digestFiles(AFTER));
+    },
+  );
 });
 
 describe("taking a differential backup", () => {

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest"
 import type { JobProgress } from "../../../api/wire/jobProgress";
 import { createIoActivityProbe, waitWhileActive } from "./activity";
 import { JobProgressReporter } from "./progress";
+import { testOnLinux } from "../../../test/kit/platform";
 
 const MINUTE_MS = 60_000;
 
@@ -61,15 +62,12 @@ test("a wait outlasts its idle limit while there is activity, and ends without i
   expect(await waiting).toBeUndefined();
 });
 
-test.runIf(process.platform === "linux")(
-  "the activity probe sees the I/O of a running child process",
-  async () => {
-    const shell = spawn("sh", ["-c", "cat >/dev/null; true"], { stdio: ["pipe", "ignore", "ignore"] });
-    onTestFinished(() => void shell.stdin.end());
-    const isActive = createIoActivityProbe(shell.pid!);
-    expect(isActive()).toBe(false);
-    shell.stdin.write(Buffer.alloc(8 * 2 ** 20));
-    await once(shell.stdin, "drain");
-    expect(isActive()).toBe(true);
-  },
-);
+testOnLinux("it reads /proc")("the activity probe sees the I/O of a running child process", async () => {
+  const shell = spawn("sh", ["-c", "cat >/dev/null; true"], { stdio: ["pipe", "ignore", "ignore"] });
+  onTestFinished(() => void shell.stdin.end());
+  const isActive = createIoActivityProbe(shell.pid!);
+  expect(isActive()).toBe(false);
+  shell.stdin.write(Buffer.alloc(8 * 2 ** 20));
+  await once(shell.stdin, "drain");
+  expect(isActive()).toBe(true);
+});

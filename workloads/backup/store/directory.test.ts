@@ -15,6 +15,7 @@ import { DirectoryStoreBackend } from "./directory";
 import { renameIfAbsentWithLock, getLockFilePath } from "./lockFile";
 import { openBackupStore } from "./open";
 import { createStoreError } from "./problems";
+import { chooseTestSize } from "../../../test/kit/variants";
 
 /** Uses memory if possible, because syncing thousands of files to disk would take a minute. */
 const TEMP_ROOT = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
@@ -26,7 +27,8 @@ afterAll(() => rm(parent, { recursive: true }));
 
 const open = (name: string) => openBackupStore({ kind: "directory", path: join(parent, name) });
 
-describe("directory store", () => defineStoreContractTests(() => open("contract")));
+describe("directory store", () =>
+  defineStoreContractTests(() => open("contract"), chooseTestSize({ quick: 1_010, full: 2_500 })));
 
 test("a directory store leaves no empty folders or unfinished files", async () => {
   const store = await open("tidy");
