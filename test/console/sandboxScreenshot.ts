@@ -134,7 +134,7 @@ async function runWithConsole(work: (url: string) => Promise<void>): Promise<voi
     },
   );
   try {
-    const [output] = await once(child.stdout, "data", { signal: AbortSignal.timeout(60_000) });
+    const [output] = (await once(child.stdout, "data", { signal: AbortSignal.timeout(60_000) })) as [Buffer];
     await work(String(output).trim());
   } finally {
     child.kill();
