@@ -5,6 +5,7 @@ site_dir: dist/docs
 use_directory_urls: false
 strict: true
 hooks: [scripts/docs/hooks.py]
+extra_css: [assets/site.css]
 
 # Every other page must be listed in docs/README.md.
 not_in_nav: |
@@ -22,13 +23,7 @@ theme:
   # The site must not load anything from the internet, and the theme's fonts come from there.
   font: false
   features: [content.code.copy, navigation.footer, search.highlight]
-  palette:
-    - media: "(prefers-color-scheme: light)"
-      scheme: default
-      primary: teal
-    - media: "(prefers-color-scheme: dark)"
-      scheme: slate
-      primary: teal
+  palette: { primary: teal }
 
 plugins:
   - search:
@@ -39,6 +34,8 @@ markdown_extensions:
   - pymdownx.escapeall
   - pymdownx.highlight
   - pymdownx.superfences
+  - pymdownx.tasklist:
+      custom_checkbox: true
   - sane_lists
   - toc:
       permalink: true

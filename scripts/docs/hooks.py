@@ -44,6 +44,7 @@ def on_files(files, config):
     def add(uri, **source):
         files.append(File.generated(config, uri, inclusion=InclusionLevel.NOT_IN_NAV, **source))
 
+    add("assets/site.css", abs_src_path=str(Path(__file__).with_name("site.css")))
     mermaid = Path(os.environ["MERMAID_PACKAGE"])
     add(MERMAID_URI, abs_src_path=str(mermaid / "dist" / "mermaid.tiny.js"))
     for name in ("LICENSE", "THIRD_PARTY_NOTICES"):
