@@ -34,7 +34,7 @@ export const OPERATION_TIMING_FLAGS = {
   timeout: {
     type: "string",
     value: "DURATION",
-    help: "Maximum duration of the operation, for example 12h. By default, it fails after 1h without progress.",
+    help: "Maximum duration of the operation, for example 12h. The default is 1h, which for a long operation counts from its last progress.",
   },
 } as const satisfies FlagDefinitions;
 
