@@ -588,8 +588,9 @@ spec:
                       type: boolean
                       default: true
                       description: >-
-                        Set to false to disable automatic failover. The primary then changes only by a manual
-                        switchover. Group Replication always fails over automatically.
+                        Set to false to disable automatic failover. The primary then changes only by a switchover,
+                        which also follows the deletion of its pod or a crash of its mysqld. Group
+                        Replication always fails over automatically.
                     catchUpDelay:
                       type: string
                       maxLength: 20

@@ -1,9 +1,12 @@
 /** Uses real sockets. Like two pods, the old and the new primary share a port number on two addresses. */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, vi } from "vitest";
+import { testOnLinux } from "../../test/kit/platform";
 import { silentLog } from "../log";
 import { forwardClientsToNewPrimary, type ClientForwardingOptions } from "./forward";
+
+const test = testOnLinux("other systems do not configure the addresses 127.83.0.x");
 
 const FORMER = "127.83.0.1";
 const NEXT = "127.83.0.2";

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
+import { testOnLinux } from "../../test/kit/platform";
 import { sleep } from "../sleep";
 import { isWakeableAckThread, wakeAckThreadDuring } from "./ackThread";
 
@@ -27,7 +28,7 @@ async function startNamedProcess(setup: string) {
   return child;
 }
 
-test.runIf(process.platform === "linux")("signals the thread while the statement is running", async () => {
+testOnLinux("it reads /proc")("signals the thread while the statement is running", async () => {
   const child = await startNamedProcess('process.on("SIGALRM", () => console.log("woken"))');
   expect(String(await wakeAckThreadDuring(child.pid, once(child.stdout, "data")))).toContain("woken");
 });

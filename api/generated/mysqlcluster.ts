@@ -107,7 +107,7 @@ export interface MySQLClusterSpecFailover {
   readonly heartbeat?: string;
   /** Time without a heartbeat after which the replicas elect a new primary. It must be at least 4 heartbeat intervals. Default: "1s". */
   readonly electionTimeout?: string;
-  /** Set to false to disable automatic failover. The primary then changes only by a manual switchover. Group Replication always fails over automatically. Default: true. */
+  /** Set to false to disable automatic failover. The primary then changes only by a switchover, which also follows the deletion of its pod or a crash of its mysqld. Group Replication always fails over automatically. Default: true. */
   readonly auto?: boolean;
   /** Delay added to each commit while a voting replica lags by more than 500 ms, so that it can catch up. 0ms disables write throttling. If unset, write throughput is reduced by up to half, for at most 30 s after a voter rejoins. Not available with topology group. */
   readonly catchUpDelay?: string;

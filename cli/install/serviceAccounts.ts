@@ -23,6 +23,7 @@ export interface OperatorRbacRules {
 /** Resources that a namespaced Role cannot grant access to. */
 const CLUSTER_SCOPED = new Set([
   "storageclasses",
+  "volumesnapshotclasses",
   "priorityclasses",
   "nodes",
   "namespaces",

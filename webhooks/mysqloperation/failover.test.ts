@@ -34,4 +34,7 @@ test("describes the data that a failover may lose", async () => {
   expect(await getOperationMessages(failover("shop-2"), ELECTING)).toEqual([
     "plan: failover: the members of shop elect a primary; no data is lost, but they may not choose shop-2",
   ]);
+  expect(
+    await getOperationMessages(failover("shop-2"), { ...ELECTING, spec: { topology: "async" } }),
+  ).toEqual([expect.stringContaining("commits that no replica has received are lost")]);
 });

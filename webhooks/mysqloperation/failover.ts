@@ -23,10 +23,10 @@ export const failoverRules: OperationTypeRules = {
   plan: ({ spec: { failover: request } }, { status, cluster }) => {
     const to = request?.to ?? "";
     const { name } = cluster.metadata;
+    const loss =
+      cluster.spec.topology === "async" ? "commits that no replica has received are lost" : "no data is lost";
     if (hasMajority(status))
-      return [
-        `failover: the members of ${name} elect a primary; no data is lost, but they may not choose ${to}`,
-      ];
+      return [`failover: the members of ${name} elect a primary; ${loss}, but they may not choose ${to}`];
     return request?.acceptDataLoss === true
       ? [
           `failover: ${to} becomes the only member of a new cluster; the other members clone its data`,

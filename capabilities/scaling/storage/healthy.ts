@@ -45,8 +45,8 @@ export function buildStorageHealthyCondition(facts: ClusterStatusContext): Condi
 }
 
 /**
- * Every data volume must have free space or be about to get it. A primary with a full disk is replaced after
- * its commits have hung for 10 s (docs/failover.md).
+ * Every data volume must have free space or be about to get it. A primary with a full disk is replaced once
+ * its commits hang (docs/failover.md).
  */
 function assessFreeSpace(facts: ClusterStatusContext): ConditionFinding {
   const { cluster, observed } = facts;

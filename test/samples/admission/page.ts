@@ -36,8 +36,8 @@ const CLOSING_SECTIONS = `## When the webhooks are unavailable
   quorum needs. Nor does it recheck name collisions, because it
   [never modifies another cluster's objects](deletion.md#object-ownership).
 
-A new release never rejects settings that an existing cluster already has. For example, an option that becomes reserved
-keeps its value.
+A rule that a new release adds does not apply to an existing cluster until its spec changes. Even then, an option that
+has become reserved keeps its value.
 
 If admission cannot read a related object within two seconds, it skips the checks that need that object. The exception
 is an operation on a cluster in another namespace, which is rejected.
