@@ -28,7 +28,7 @@ export const FILES_LEFT_TO_LONG_RUN = {
 
 /** One file of `process-long` for each capability that has no other test with a real server in CI. */
 export const LONG_FILES_IN_CI: readonly string[] = [
-  "test/process/long/accounts/declaredAccounts.test.ts",
+  "test/process/long/accounts/grantSemantics.test.ts",
   "test/process/long/monitoring/autoIncrement.test.ts",
   "test/process/long/tls/replicationSourceVerification.test.ts",
 ];
