@@ -45,7 +45,7 @@ export const defineScriptStep = (name: string, minutes: number, ...commandLine: 
   defineCommandStep(name, minutes, getToolPath("tsx"), ...commandLine);
 
 /**
- * Lowers the priority of a command. Linux can share the CPU between sessions (autogroups) before it considers
+ * Lowers the priority of a command. Linux can share the CPU between sessions (`autogroup`) before it considers
  * a process's own priority, and each step is a session, so both priorities are lowered.
  */
 const LOWEST_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"';
