@@ -96,7 +96,7 @@ export class MemoryWatcher {
     if (pid !== this.pid) this.startWatching(pid);
     const residentBytes = hasServed ? this.ports.readResidentBytes(pid) : undefined;
     if (residentBytes === undefined) return;
-    if (this.ports.now() >= this.countJsonAt) void this.countJsonValues();
+    void this.countJsonValuesIfDue();
     const hasChanged = Math.abs(residentBytes - this.sampledBytes) >= getMemoryStepBytes(residentBytes);
     const isFirst = this.assessment === undefined;
     const isRecheckDue =
@@ -124,7 +124,8 @@ export class MemoryWatcher {
     return this.lastExit?.at === lastEnd.at ? { ...lastEnd, suspect: this.lastExit.suspect } : lastEnd;
   }
 
-  private async countJsonValues(): Promise<void> {
+  private async countJsonValuesIfDue(): Promise<void> {
+    if (this.ports.now() < this.countJsonAt) return;
     this.countJsonAt = Infinity;
     try {
       await this.ports.countJsonValues();
