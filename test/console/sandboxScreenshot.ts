@@ -9,7 +9,6 @@ import { delimiter, join } from "node:path";
 import type { Page } from "playwright-core";
 import { API_VERSION } from "../../api/kinds/names";
 import { listClusterProblems, listClusterProgress } from "../../cli/plugin/status/problems";
-import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../sandbox/csi";
 import { applyManifests, getKubectlTarget, kubectl } from "../../sandbox/kube";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { WriteLoadGenerator } from "../kit/clients/writers";
@@ -32,8 +31,6 @@ async function main(): Promise<void> {
   const browser = await startBrowser();
   try {
     await ensureInstalledInSandbox(runTimedStep);
-    // The default StorageClass would report the size of the machine's disk.
-    await runTimedStep("CSI driver", startCsiDriver);
     // This fails if the namespace exists, so that only a namespace created here is ever deleted.
     await kubectl(["create", "namespace", CLUSTER.namespace]);
     try {
@@ -60,7 +57,8 @@ async function createCluster(): Promise<void> {
     },
   ]);
   await applyCluster(CLUSTER, {
-    storage: { size: "5Gi", storageClass: CSI_STORAGE_CLASSES.growing },
+    // The default StorageClass would report the size of the machine's disk.
+    storage: { size: "4Gi", storageClass: "limited" },
     pod: { antiAffinity: "required" },
     backup: { stores: [{ name: "main", pvc: { claimName: BACKUP_CLAIM } }] },
   });
