@@ -99,6 +99,10 @@ const defineQuickStep = (project: Project, options: VitestStepOptions): TestStep
 const defineFaultStep = (name: string, ...args: string[]): TestStep =>
   defineCommandStep(name, 20, "env", QUICK, getToolPath("tsx"), "test/faults/main.ts", "ci", ...args);
 
+const BACKGROUND_CHECKS = defineCheckSteps(45, defineBackgroundStep);
+/** These fit into the time by which the process tests outlast the other lane of their stage. */
+const EARLY_CHECK_COUNT = 3;
+
 /**
  * The stages of `make test`, which CI runs. They are arranged to keep two cores busy, while at most two
  * steps start MySQL servers at a time.
@@ -121,13 +125,14 @@ const CI_STAGES: readonly TestStage[] = [
       defineFaultStep("Group Replication faults", "group"),
       defineQuickStep("process", { name: "process (without mysqld)", files: FILES_WITHOUT_MYSQLD }),
       defineScriptStep("sandbox start", 45, "test/e2e/install.main.ts"),
+      ...BACKGROUND_CHECKS.slice(0, EARLY_CHECK_COUNT),
     ],
   ],
   // The end-to-end tests often wait. The second lane gets only the CPU time that they leave unused.
   [
     [defineQuickStep("e2e", { excluded: FILES_LEFT_TO_LONG_RUN.e2e })],
     [
-      ...defineCheckSteps(45, defineBackgroundStep),
+      ...BACKGROUND_CHECKS.slice(EARLY_CHECK_COUNT),
       defineBackgroundStep("simulation", 45, "make", "test-sim", "FROM=1", "SCHEDULES=1500"),
     ],
   ],
