@@ -34,6 +34,8 @@ function Bar({
   const [wantedMs, setWanted] = useState<number>();
   const pickedMs = findNearestRestorableTime(range, wantedMs ?? reach?.toMs ?? endMs);
   const at = (ms: number): number => Math.min(1, Math.max(0, (ms - startMs) / (endMs - startMs)));
+  // The browser rounds the handle to a step, which in a short window would move it off the selected time.
+  const stepMs = endMs - startMs < 3_600_000 ? 1_000 : 60_000;
   const label = formatUtcTimestamp(pickedMs);
   const selectedBackup = reach ? undefined : backups.find(({ atMs }) => atMs === pickedMs);
   const point: Readonly<Record<string, string>> = selectedBackup
@@ -64,7 +66,7 @@ function Bar({
           type="range"
           aria-label="Point in time to restore"
           aria-valuetext={label}
-          {...{ min: startMs, max: endMs, step: 60_000, value: pickedMs }}
+          {...{ min: startMs, max: endMs, step: stepMs, value: pickedMs }}
           onInput={({ currentTarget }) => setWanted(Number(currentTarget.value))}
         />
       </div>
