@@ -35,8 +35,8 @@ export default defineConfig({
           // Loading each module once instead of once per file cuts the run time to a third.
           isolate: false,
           setupFiles: ["test/kit/leakedTimers.ts"],
-          // Vitest would leave one core to itself, which is half of two.
-          maxWorkers: availableParallelism(),
+          // Vitest would leave one core to itself. The extra worker computes while another one waits for a timer.
+          maxWorkers: availableParallelism() + 1,
           sequence: { groupOrder: 1 },
         },
       },

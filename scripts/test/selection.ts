@@ -9,6 +9,11 @@ export const FILES_LEFT_TO_LONG_RUN = {
     // These measure memory use while they process large amounts of data.
     "workloads/backup/differential/memory.test.ts",
     "workloads/backup/physical/tarMemory.test.ts",
+    // These repeat a whole rollout for each of many settings. Other files of their folders stay in CI.
+    "capabilities/operations/majorUpgrade.test.ts",
+    "capabilities/scaling/storage/provisioning.test.ts",
+    "capabilities/updates/rollout/preflight.test.ts",
+    "test/plan/planAccuracy.test.ts",
     // This tests the simulation's checks instead of the product.
     "test/sim/mutants.test.ts",
   ],

@@ -101,7 +101,7 @@ const defineFaultStep = (name: string, ...args: string[]): TestStep =>
 
 const BACKGROUND_CHECKS = defineCheckSteps(45, defineBackgroundStep);
 /** These fit into the time by which the process tests outlast the other lane of their stage. */
-const EARLY_CHECK_COUNT = 3;
+const EARLY_CHECK_COUNT = 4;
 
 /**
  * The stages of `make test`, which CI runs. They are arranged to keep two cores busy, while at most two
