@@ -105,11 +105,14 @@ test.each([
   expect(refused).toBe(2);
 });
 
-test("distinguishes an S3 retention policy from a missing permission", async () => {
-  server.respond = () => buildStoreErrorResponse(409, "ObjectLocked");
+test.each([
+  [409, "ObjectLocked"],
+  [403, "ObjectLockedByBucketPolicy"],
+])("distinguishes the S3 retention error %i %s from a missing permission", async (status, code) => {
+  server.respond = () => buildStoreErrorResponse(status, code);
   const store = await openBackupStore(server.config);
   await expect(store.delete(["a"])).rejects.toThrow(RetentionPolicyError);
   await expect(store.put("a", Readable.from([SMALL]))).rejects.toThrow(
-    /: a retention policy or hold prevents overwriting or deleting objects \(ObjectLocked\); wait until/,
+    `: a retention policy or hold prevents overwriting or deleting objects (${code}); wait until`,
   );
 });

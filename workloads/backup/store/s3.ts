@@ -74,6 +74,7 @@ const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   TooManyRequestsException: "busy",
   // Returned by Cloudflare and by Google's S3-compatible API.
   ObjectLocked: "kept",
+  ObjectLockedByBucketPolicy: "kept",
   RetentionPolicyNotMet: "kept",
   ObjectUnderActiveHold: "kept",
   PermanentRedirect: "region",
