@@ -1,8 +1,9 @@
-import { cp, mkdtemp, mkdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { cp, lstat, mkdtemp, mkdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { KeyringManager } from "./manager";
+import { prepareKeyringCommand } from "./program";
 import {
   formatKeyring,
   EMPTY_KEYRING,
@@ -153,6 +154,19 @@ describe("a member's keyring", () => {
     expect(program.options).toEqual({ basedir: `${folder}/`, plugin_dir: path("memory/plugins") });
     await expect(writeFile(path("memory/keyring.backup"), "")).rejects.toThrow("ENOENT");
     expect((await stat(path("memory/keyring"))).mode & 0o777).toBe(0o600);
+  });
+
+  test("links the plugins' private libraries, also in a folder that an older agent prepared", async () => {
+    await manager.prepare();
+    await expect(lstat(path("memory/private"))).rejects.toThrow("ENOENT");
+    await mkdir(path("private"));
+    await writeFile(path("private/libprotobuf-lite.so"), "library");
+    const directories = { basedir: folder, plugins: `${path("plugins")}/` };
+    await prepareKeyringCommand(path("memory"), [path("mysqld")], directories);
+    await prepareKeyringCommand(path("memory"), [path("mysqld")], directories);
+    expect(await readFile(`${path("memory/plugins")}/../private/libprotobuf-lite.so`, "utf8")).toBe(
+      "library",
+    );
   });
 
   test("a recreated pod has the same keys, which the volume does not reveal", async () => {

@@ -5,6 +5,7 @@
  *
  * - `bin/mysqld`, a symlink, and `bin/mysqld.my`, which names the component to load
  * - `plugins/`, with symlinks to the libraries and `component_keyring_file.cnf`, which locates the keys
+ * - `private`, a symlink to the shared libraries that the plugins need, if the image has any
  * - `keyring`, the keys, and `keyring.backup`, which prevents mysqld from modifying them
  */
 import { execFile } from "node:child_process";
@@ -67,6 +68,9 @@ export async function prepareKeyringCommand(
     // The manifest is written last, because it marks the folder as complete.
     await writeFile(manifest, JSON.stringify({ components: `file://${COMPONENT}` }), { mode: 0o440 });
   }
+  // Oracle's plugins search `$ORIGIN/../private`, and the loader takes `$ORIGIN` from the symlink's location.
+  const [libraries, link] = [`${plugins}/../private`, join(folder, "private")];
+  if (existsSync(libraries) && !existsSync(link)) await symlink(libraries, link);
   return { command: [program, ...leading], options: { basedir, plugin_dir: folders.plugins } };
 }
 
