@@ -196,6 +196,14 @@ test("quickstart refuses a node that is too small, unless --skip-capacity-check 
   expect((await ann.runCommand("quickstart", "--skip-capacity-check")).code).toBe(0);
 });
 
+test("quickstart runs without a schedulable node if --skip-capacity-check is given", async () => {
+  const ann = new Administrator();
+  simulateQuickstart(ann);
+  ann.api.objects.delete("Node a");
+  expect((await ann.runCommand("quickstart")).err).toMatch(/No node is schedulable.*--skip-capacity-check/);
+  expect((await ann.runCommand("quickstart", "--skip-capacity-check")).code).toBe(0);
+});
+
 test("every image of an installation has a flag", () => {
   const variables = Object.keys(INSTALL_FLAGS).map(flagToEnvVariable);
   for (const { variable } of Object.values(COMPONENT_IMAGES)) expect(variables).toContain(variable);

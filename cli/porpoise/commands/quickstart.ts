@@ -49,13 +49,13 @@ import { installOperator } from "./install";
 const FLAGS = {
   "skip-capacity-check": {
     type: "boolean",
-    help: "Continue even if the current nodes have too little free capacity for the pods.",
+    help: "Continue even if no node is schedulable, or the nodes have too little free capacity for the pods.",
   },
   ...INSTALL_FLAGS,
 } as const satisfies FlagDefinitions;
 type QuickstartCall = CommandInvocation<typeof FLAGS>;
 
-/** Allows time for pulling images and provisioning volumes. */
+/** Allows time for adding nodes, pulling images and provisioning volumes. */
 const READY_TIMEOUT_MS = 600_000;
 
 export const buildQuickstartCommand = (product: InstallableRelease): CliCommand =>
@@ -119,13 +119,13 @@ async function prepareKubernetes(call: QuickstartCall, product: InstallableRelea
   const { api, context } = await call.connect();
   const [facts, installed] = await Promise.all([inspectKubernetesCluster(api), fetchInstalledRelease(api)]);
   const reason =
-    findQuickstartBlocker(facts) ??
+    findQuickstartBlocker(facts, { addsNodes: skipsCapacityCheck }) ??
     (skipsCapacityCheck ? undefined : await checkNodeCapacity(api, facts.nodes, Boolean(installed)));
   if (reason !== undefined) throw new CliError(reason);
   print(
     `context ${context}: ${describeKubernetesCluster(facts)}. Using namespace pepr-system for the operator and ${QUICKSTART_NAMESPACE} for the demo cluster`,
   );
-  const limits = describeNodeCountLimitation(facts);
+  const limits = skipsCapacityCheck ? undefined : describeNodeCountLimitation(facts);
   if (limits !== undefined) print(limits);
   const openshift = facts.isOpenShift || options.openshift;
   if (installed)
@@ -169,7 +169,7 @@ async function readPodLog(api: CliKubeClient, pod: KubeObject): Promise<string[]
 
 async function waitForFirstWrite(call: QuickstartCall, pod: Pod): Promise<void> {
   const { api } = await call.connect();
-  const untilMs = call.world.nowMs() + 120_000;
+  const untilMs = call.world.nowMs() + READY_TIMEOUT_MS;
   while (parseAcknowledgedRows(await readPodLog(api, pod).catch(() => [])).length === 0) {
     if (call.world.signal.aborted || call.world.nowMs() > untilMs)
       throw new CliError(`no write was acknowledged: see kubectl -n ${QUICKSTART_NAMESPACE} describe pods`);

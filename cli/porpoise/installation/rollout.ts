@@ -7,8 +7,8 @@ import { OPERATOR_NAMESPACE, type KubernetesManifest } from "../../install/manif
 import type { ProgressPrinter } from "./apply";
 import { INSTALL_POLL_INTERVAL_MS } from "./poll";
 
-/** The nodes may have to pull an image first. */
-const TIMEOUT_MS = 180_000;
+/** An autoscaler may have to add a node, which must then pull an image. */
+const TIMEOUT_MS = 600_000;
 
 interface Deployment extends KubeObject {
   readonly spec?: { readonly replicas?: number };

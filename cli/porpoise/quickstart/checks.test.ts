@@ -13,10 +13,12 @@ const node = (name: string, over: Partial<KubernetesNodeInfo> = {}): KubernetesN
   ...over,
 });
 const MINIKUBE = [{ name: "standard", isDefault: true, provisioner: "k8s.io/minikube-hostpath" }];
+const GP2 = { name: "gp2", isDefault: false, provisioner: "kubernetes.io/aws-ebs" };
 const GOOD: KubernetesClusterInfo = {
   version: "v1.30.0",
   nodes: [node("a"), node("b"), node("c")],
   storageClasses: [{ name: "standard", isDefault: true }],
+  csiDrivers: [],
 };
 
 test.each<[string, Partial<KubernetesClusterInfo>]>([
@@ -29,6 +31,10 @@ test.each<[string, Partial<KubernetesClusterInfo>]>([
     { nodes: [node("a"), node("b", { platform: "linux/s390x", takesPods: false })] },
   ],
   ["minikube's volumes on one node", { nodes: [node("a")], storageClasses: MINIKUBE }],
+  [
+    "an in-tree provisioner with its CSI driver",
+    { storageClasses: [{ ...GP2, isDefault: true }], csiDrivers: ["ebs.csi.aws.com"] },
+  ],
   ["a second run", { namespace: { isOurs: true } }],
 ])("the quickstart checks accept %s", (_, over) => {
   expect(findQuickstartBlocker({ ...GOOD, ...over })).toBeUndefined();
@@ -47,6 +53,21 @@ test.each<[string, Partial<KubernetesClusterInfo>, RegExp]>([
     "a node of another platform",
     { nodes: [node("a"), node("w1", { platform: "windows/amd64" })] },
     /w1 is windows\/amd64: cordon/,
+  ],
+  [
+    "a StorageClass without its CSI driver",
+    { storageClasses: [GP2] },
+    /gp2 .* ebs\.csi\.aws\.com is not installed/,
+  ],
+  [
+    "a default StorageClass without its CSI driver",
+    { storageClasses: [{ ...GP2, isDefault: true, provisioner: "ebs.csi.aws.com" }] },
+    /is not installed/,
+  ],
+  [
+    "no default StorageClass, where only the second one works",
+    { storageClasses: [GP2, { name: "local", isDefault: false }] },
+    /annotate storageclass local /,
   ],
   ["no StorageClass", { storageClasses: [] }, /no StorageClass, .* install one/],
   [

@@ -11,6 +11,8 @@ export interface KubernetesClusterInfo {
     readonly isDefault: boolean;
     readonly provisioner?: string;
   }[];
+  /** The names of the CSIDriver objects. */
+  readonly csiDrivers: readonly string[];
   readonly isOpenShift: boolean;
   /** The quickstart's namespace, if it exists. `isOurs` is true if an earlier quickstart created it. */
   readonly namespace?: { readonly isOurs: boolean };
@@ -32,11 +34,24 @@ export const QUICKSTART_NAMESPACE = "porpoise-quickstart";
 export const MIN_KUBERNETES_MINOR_VERSION = 30;
 const PLATFORMS: readonly string[] = ["linux/amd64", "linux/arm64"];
 
-/** Returns the reason why the quickstart cannot run and the remedy, or undefined if it can run. */
-export function findQuickstartBlocker(facts: KubernetesClusterInfo): string | undefined {
+/** Kubernetes delegates these in-tree provisioners to CSI drivers, which may have to be installed separately. */
+const CSI_DRIVER_BY_PROVISIONER: Readonly<Record<string, string>> = {
+  "kubernetes.io/aws-ebs": "ebs.csi.aws.com",
+  "kubernetes.io/azure-disk": "disk.csi.azure.com",
+  "kubernetes.io/gce-pd": "pd.csi.storage.gke.io",
+};
+
+/**
+ * Returns the reason why the quickstart cannot run and the remedy, or undefined if it can run. With
+ * `addsNodes`, an autoscaler is expected to create nodes on demand.
+ */
+export function findQuickstartBlocker(
+  facts: KubernetesClusterInfo,
+  { addsNodes = false } = {},
+): string | undefined {
   return (
     checkVersion(facts) ??
-    checkNodes(facts) ??
+    checkNodes(facts, addsNodes) ??
     checkStorage(facts) ??
     checkMinikube(facts) ??
     checkNamespace(facts)
@@ -52,21 +67,35 @@ function checkVersion({ version }: KubernetesClusterInfo): string | undefined {
   return `Kubernetes ${version} is not supported. Porpoise requires 1.${MIN_KUBERNETES_MINOR_VERSION} or later: upgrade Kubernetes, or use another context.`;
 }
 
-function checkNodes({ nodes }: KubernetesClusterInfo): string | undefined {
+function checkNodes({ nodes }: KubernetesClusterInfo, addsNodes: boolean): string | undefined {
   const schedulable = nodes.filter(({ takesPods }) => takesPods);
-  if (schedulable.length === 0)
-    return "No node is schedulable. Add a node, or check for cordons and taints with kubectl describe nodes.";
+  if (schedulable.length === 0 && !addsNodes)
+    return "No node is schedulable. Add a node, or check for cordons and taints with kubectl describe nodes. If an autoscaler adds nodes, use --skip-capacity-check.";
   const others = schedulable.filter(({ platform }) => !PLATFORMS.includes(platform));
   if (others.length === 0) return undefined;
   const named = others.map(({ name, platform }) => `${name} is ${platform}`).join(", ");
   return `Porpoise supports ${PLATFORMS.join(" and ")}, but ${named}: cordon the unsupported nodes, or use another context.`;
 }
 
-function checkStorage({ storageClasses }: KubernetesClusterInfo): string | undefined {
-  if (storageClasses.some(({ isDefault }) => isDefault)) return undefined;
-  const [first] = storageClasses;
+/** Other provisioners are trusted, because they need not have a CSIDriver object. */
+function findMissingCsiDriver(provisioner = "", installed: readonly string[]): string | undefined {
+  const [, driver] =
+    Object.entries(CSI_DRIVER_BY_PROVISIONER).find((names) => names.includes(provisioner)) ?? [];
+  return driver === undefined || installed.includes(driver) ? undefined : driver;
+}
+
+function checkStorage({ storageClasses, csiDrivers }: KubernetesClusterInfo): string | undefined {
+  const defaults = storageClasses.filter(({ isDefault }) => isDefault);
+  const candidates = defaults.length > 0 ? defaults : storageClasses;
+  const first =
+    candidates.find(({ provisioner }) => findMissingCsiDriver(provisioner, csiDrivers) === undefined) ??
+    candidates[0];
   if (!first)
     return "The Kubernetes cluster has no StorageClass, so volumes cannot be provisioned: install one, for example https://github.com/rancher/local-path-provisioner, and make it the default.";
+  const missing = findMissingCsiDriver(first.provisioner, csiDrivers);
+  if (missing !== undefined)
+    return `StorageClass ${first.name} cannot provision volumes, because the CSI driver ${missing} is not installed. Install that driver, or create a default StorageClass for an installed one (see kubectl get csidrivers).`;
+  if (first.isDefault) return undefined;
   const names = storageClasses.map(({ name }) => name).join(", ");
   return `There is no default StorageClass (available: ${names}), so volumes cannot be provisioned. To set one, run: kubectl annotate storageclass ${first.name} storageclass.kubernetes.io/is-default-class=true`;
 }

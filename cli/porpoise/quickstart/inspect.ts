@@ -20,11 +20,12 @@ import {
 const DEFAULT_CLASS = /^storageclass\.(beta\.)?kubernetes\.io\/is-default-class$/;
 
 export async function inspectKubernetesCluster(api: CliKubeClient): Promise<KubernetesClusterInfo> {
-  const [version, apis, nodes, classes, namespace] = await Promise.all([
+  const [version, apis, nodes, classes, drivers, namespace] = await Promise.all([
     api.read("/version") as Promise<{ readonly gitVersion?: string }>,
     api.read("/apis") as Promise<{ readonly groups?: readonly { readonly name: string }[] }>,
     api.list<V1Node & KubeObject>({ apiVersion: "v1", kind: "Node" }),
     api.list<V1StorageClass & KubeObject>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" }),
+    api.list<KubeObject>({ apiVersion: "storage.k8s.io/v1", kind: "CSIDriver" }),
     api.get({ apiVersion: "v1", kind: "Namespace", name: QUICKSTART_NAMESPACE }),
   ]);
   return {
@@ -36,6 +37,7 @@ export async function inspectKubernetesCluster(api: CliKubeClient): Promise<Kube
       provisioner,
       isDefault: Object.entries(annotations).some(([key, is]) => DEFAULT_CLASS.test(key) && is === "true"),
     })),
+    csiDrivers: drivers.map(({ metadata }) => metadata.name),
     ...(namespace && {
       namespace: { isOurs: namespace.metadata.labels?.[QUICKSTART_NAMESPACE_LABEL] === "true" },
     }),
