@@ -91,7 +91,6 @@ export function evaluatePodResize(input: ResizeInput): PodResizeState {
   if (!pod || own === undefined) return {};
   // The pod has a copy if its StatefulSet was recreated (storage/template.ts).
   const note = readPodResizeRecord(existing, pod.metadata.uid) ?? readPodResizeRecord(pod, pod.metadata.uid);
-  if (own !== revision && needsRestartForDisk(input, pod)) return {};
   return own === revision && !note ? {} : evaluateChangedPod(input, { pod, own, note });
 }
 
@@ -106,8 +105,10 @@ function evaluateChangedPod(input: ResizeInput, { pod, own, note }: ObservedPod)
   const { revision } = input;
   const asked = getRequestedPodResources(pod);
   const made = note?.made ?? asked;
-  const to = made && computeDesiredResources(input, made, own);
-  if (!asked || !to) return {};
+  // No candidate matches if anything other than the resources has changed.
+  const specified = made && listCandidateSpecs(made).find((one) => input.revisionWith(one) === own);
+  if (!asked || !specified || needsRestartForDisk(input, pod, specified)) return {};
+  const to = computeDesiredResources(input.wanted, made, specified);
   if (note?.done === true && note.revision === revision) return { revision };
   const has = withEphemeralStorage(getActualPodResources(pod), asked);
   // A resized pod must not be restarted just because its kubelet briefly reports no resources.
@@ -152,8 +153,16 @@ export const hasIgnoredDiskChange = (set: StatefulSet, pod: Pod): boolean =>
   set.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] === undefined &&
   hasSeenDiskChange(set, getRequestedPodResources(pod) ?? {});
 
-/** The pod has the annotation if its StatefulSet was recreated (storage/template.ts). */
-const needsRestartForDisk = ({ existing, wanted }: ResizeInput, pod: Pod): boolean =>
+/**
+ * `specified` is what the cluster's spec said when the pod was created. The pod has the annotation if its
+ * StatefulSet was recreated (storage/template.ts).
+ */
+const needsRestartForDisk = (
+  { existing, wanted }: ResizeInput,
+  pod: Pod,
+  specified: ContainerResources,
+): boolean =>
+  describeDisk(specified) !== describeDisk(wanted) &&
   describeDisk(getRequestedPodResources(pod)) !== describeDisk(wanted) &&
   (hasSeenDiskChange(existing, wanted) ||
     pod.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] !== undefined);
@@ -190,32 +199,42 @@ function chooseResizeMethod(
  */
 const markOutdated = (own: string, revision: string): string => (own === revision ? `${own} resized` : own);
 
-/**
- * Lists the specs that could have produced these resources, given that a LimitRange may have added limits.
- */
-const listCandidateSpecs = ({ requests, limits }: ContainerResources): readonly ContainerResources[] => [
-  { requests, ...(limits && { limits }) },
-  { requests },
-  { requests, limits: {} },
-  // Kubernetes adds this request to a pod that has only the limit.
-  { requests: { ...requests, [EPHEMERAL_STORAGE]: undefined }, limits },
-];
+type Amounts = ContainerResources["limits"];
+
+const omitAmounts = (amounts: Amounts, names: readonly string[]): Record<string, string> =>
+  Object.fromEntries(Object.entries(amounts ?? {}).filter(([name]) => !names.includes(name)));
 
 /**
- * Returns the desired resources, including limits added by a LimitRange, or undefined if anything other than
- * resources has changed.
+ * Lists the specs that could have produced these resources. A LimitRange or a platform such as GKE Autopilot
+ * may have added any limit and a request for ephemeral storage. Kubernetes itself adds that request to a pod
+ * that has only the limit.
  */
+function listCandidateSpecs({ requests, limits }: ContainerResources): readonly ContainerResources[] {
+  const subsets = ["cpu", "memory", EPHEMERAL_STORAGE].reduce<Amounts[]>(
+    (all, name) => (limits && name in limits ? [...all, ...all.map((one) => omitAmounts(one, [name]))] : all),
+    [limits ?? {}],
+  );
+  return [requests, omitAmounts(requests, [EPHEMERAL_STORAGE])].flatMap((own) => [
+    { requests: own },
+    ...subsets.map((subset) => ({ requests: own, limits: subset })),
+  ]);
+}
+
+/** Returns the desired resources together with the values that were added to the pod, which a resize must keep. */
 function computeDesiredResources(
-  { wanted, revisionWith }: ResizeInput,
+  wanted: V1ResourceRequirements,
   made: ContainerResources,
-  own: string,
-): V1ResourceRequirements | undefined {
-  const before = listCandidateSpecs(made).find((resources) => revisionWith(resources) === own);
-  if (!before) return undefined;
-  const given = Object.keys(before.limits ?? {}).length === 0 ? made.limits : undefined;
-  const limits = { ...given, ...wanted.limits } as Record<string, string>;
-  const disk = getDiskRequest(wanted);
-  const requests = { ...wanted.requests, ...(disk !== undefined && { [EPHEMERAL_STORAGE]: String(disk) }) };
+  specified: ContainerResources,
+): V1ResourceRequirements {
+  const getAdded = (part: keyof ContainerResources) =>
+    omitAmounts(made[part], Object.keys(specified[part] ?? {}));
+  const limits = { ...getAdded("limits"), ...wanted.limits };
+  const disk = wanted.limits?.[EPHEMERAL_STORAGE];
+  const requests = {
+    ...(disk !== undefined && { [EPHEMERAL_STORAGE]: disk }),
+    ...getAdded("requests"),
+    ...wanted.requests,
+  };
   return { ...wanted, requests, ...(Object.keys(limits).length > 0 && { limits }) };
 }
 
