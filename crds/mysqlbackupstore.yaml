@@ -146,6 +146,8 @@ spec:
             status:
               type: object
               description: Observed state of the store. Read-only.
+              # Flux and Helm (kstatus) treat an object without a status as healthy.
+              default: { observedGeneration: -1 }
               properties:
                 phase: { type: string, enum: [Checking, Ready, Unreachable], description: "Whether the store is reachable. The conditions give details." }
                 observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
