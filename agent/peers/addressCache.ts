@@ -101,10 +101,7 @@ export function parsePeerSourceAddress(remoteAddress: string): string | undefine
   return plain === "" || plain.startsWith("127.") || plain === "::1" ? undefined : plain;
 }
 
-/**
- * The resolver uses the system's DNS servers, queries all search domains concurrently and takes the first
- * result.
- */
+/** The resolver uses the system's DNS servers and search list. */
 export async function createSystemResolver(file = "/etc/resolv.conf"): Promise<HostResolver> {
   const search = parseDnsSearchList(await readFile(file, "utf8").catch(() => ""));
   const resolver = new Resolver({ timeout: 500, tries: 2 });
@@ -113,7 +110,25 @@ export async function createSystemResolver(file = "/etc/resolv.conf"): Promise<H
     if (found[0] === undefined) throw new Error(`DNS returned no address for ${name}`);
     return found[0];
   };
-  return (host) => Promise.any([host, ...search.map((domain) => `${host}.${domain}`)].map(first));
+  return (host) => resolveInSearchOrder(host, search, first);
+}
+
+/**
+ * Queries all search domains concurrently, and returns the answer of the earliest one in the list that has one
+ * (resolv.conf(5)). The fastest answer could come from a wildcard record in a domain inherited from the node.
+ * The bare name comes last, as with a pod's `ndots:5`.
+ */
+export async function resolveInSearchOrder(
+  host: string,
+  search: readonly string[],
+  resolve: HostResolver,
+): Promise<string> {
+  const names = [...search.map((domain) => `${host}.${domain}`), host];
+  for (const lookup of names.map((name) => resolve(name).catch(() => undefined))) {
+    const address = await lookup;
+    if (address !== undefined) return address;
+  }
+  throw new Error(`DNS returned no address for ${host}`);
 }
 
 /** Returns the search domains of a resolv.conf. Only the last `search` line applies (resolv.conf(5)). */

@@ -8,7 +8,7 @@ import { createAgentApiApp, type AgentApi } from "../http/apps";
 import { createAgentIdentityCheck, listenWithMutualTls, type HttpListener } from "../http/servers";
 import { silentLog } from "../log";
 import type { RaftMessage } from "../raft/types";
-import { createAddressCache, parseDnsSearchList } from "./addressCache";
+import { createAddressCache, parseDnsSearchList, resolveInSearchOrder } from "./addressCache";
 import { createPeerNetwork, watchCertificates, type CertificateSource, type PeerNetwork } from ".";
 import { parseRaftMessage } from "../raftTopology/messages";
 import { createSendQueue } from "./sendQueue";
@@ -343,6 +343,20 @@ test("the search list of resolv.conf is parsed in the same way as by getaddrinfo
     "nameserver 10.96.0.10\nsearch old\nsearch ns.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n";
   expect(parseDnsSearchList(text)).toEqual(["ns.svc.cluster.local", "svc.cluster.local", "cluster.local"]);
   expect(parseDnsSearchList("")).toEqual([]);
+});
+
+test("a peer lookup prefers the earliest search domain that answers to a faster wildcard domain", async () => {
+  const search = ["svc.cluster.local", "cluster.local", "wildcard.example", "silent.example"];
+  const resolve = async (name: string): Promise<string> => {
+    if (name.endsWith(".wildcard.example")) return "192.0.2.1";
+    if (name.endsWith(".silent.example")) return new Promise(() => undefined);
+    await new Promise(setImmediate);
+    if (name === "shop-1.svc.cluster.local") return "10.0.0.2";
+    throw new Error("ENOTFOUND");
+  };
+  expect(await resolveInSearchOrder("shop-1.svc", search, resolve)).toBe("10.0.0.2");
+  expect(await resolveInSearchOrder("shop-1.svc.cluster.local", [], resolve)).toBe("10.0.0.2");
+  await expect(resolveInSearchOrder("shop-2.svc", ["cluster.local"], resolve)).rejects.toThrow("shop-2.svc");
 });
 
 test("an unknown lag survives JSON serialisation", () => {
