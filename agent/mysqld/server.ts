@@ -2,10 +2,12 @@
  * The agent's handle on its mysqld. It starts and kills the process through the supervisor, keeps one session
  * per purpose, and holds the state that the actions share.
  */
+import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CORRUPTION_QUERY_TIMEOUT_MS, CorruptionMonitor } from "./corruption";
 import { LateWriterGate } from "./lateWriters";
+import type { CurrentHost } from "../store/record";
 import type { MemberId } from "../topology/member";
 import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
 import { AuditExcludedLogins } from "./auditExclusions";
@@ -269,6 +271,11 @@ export class MysqldServer {
 
   get configFile(): string {
     return join(this.options.paths.run, "my.cnf");
+  }
+
+  /** Agents of every release write `configFile` only to start mysqld, and it is deleted with the pod. */
+  get currentHost(): CurrentHost {
+    return { bootId: this.options.bootId, isNewPod: !existsSync(this.configFile) };
   }
 
   /** Reads the user's current my.cnf text. A running mysqld may have started with an older version. */

@@ -29,10 +29,14 @@ interface Mysqld {
   readonly host?: typeof HOST;
   /** mysqld has already exited. */
   readonly isGone?: true;
+  readonly isNewPod?: boolean;
 }
 
 /** Stops a fake mysqld. `did` lists the steps taken and the states saved. */
-async function stop({ look, stopMs = 0, host = HOST, isGone, stopApplying }: Mysqld, limitMs = 2_000) {
+async function stop(
+  { look, stopMs = 0, host = HOST, isGone, isNewPod, stopApplying }: Mysqld,
+  limitMs = 2_000,
+) {
   const did: string[] = [];
   const ended: (() => void)[] = [];
   const end = (how: string): void => {
@@ -49,7 +53,8 @@ async function stop({ look, stopMs = 0, host = HOST, isGone, stopApplying }: Mys
     },
   };
   const server = {
-    options: { host: store, bootId: "boot", paths: { datadir }, log: () => undefined },
+    options: { host: store, paths: { datadir }, log: () => undefined },
+    currentHost: { bootId: "boot", isNewPod },
     limits: { readOnlyMs: 200 },
     hasServed: true,
     runningPid: isGone ? undefined : 7,
@@ -136,10 +141,13 @@ test("immediately kills a mysqld that is writable or unresponsive", async () => 
   expect(silent.did).toEqual(["killed", "noted: relaxed"]);
 });
 
-test("does not record as durable what mysqld wrote on another node or before a reboot", async () => {
+test("does not record as durable what mysqld wrote in another pod or before a reboot", async () => {
   const { did, stopped } = await stop({ host: { ...HOST, bootId: "another" }, isGone: true });
   await stopped;
   expect(did).toEqual([]);
+  const newPod = await stop({ isNewPod: true, isGone: true });
+  await newPod.stopped;
+  expect(newPod.did).toEqual([]);
   const here = await stop({ isGone: true });
   await here.stopped;
   expect(here.did).toEqual(["noted: relaxed"]);

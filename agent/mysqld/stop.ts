@@ -1,13 +1,14 @@
 /**
  * Stops mysqld when its pod terminates, in a way that keeps everything that it has acknowledged.
  *
- * A replica flushes lazily (actions/follow.ts), so its logs count as lost after a reboot or a move to
- * another node. But the kernel keeps what a dead process wrote, and a sync makes it durable. The logs are
+ * A replica flushes lazily (actions/follow.ts), so its logs count as lost after a reboot or in
+ * another pod. But the kernel keeps what a dead process wrote, and a sync makes it durable. The logs are
  * synced before mysqld is asked to stop, so that a later kill costs only a crash recovery, and again after it
  * has exited in any way.
  */
 import { getErrorMessage } from "../../lib/errorMessage";
 import { sleep } from "../sleep";
+import { isPageCacheIntact } from "../store/record";
 import type { MysqldServer } from "./server";
 import { FULL_DURABILITY_SQL } from "./sql";
 import { isMysqldFenced } from "./gate";
@@ -160,12 +161,10 @@ async function makeDurable(
   }
 }
 
-/**
- * If mysqld ran under the current boot of the kernel, everything it wrote is in the page cache or on disk.
- */
+/** If mysqld ran in this pod since the last reboot, everything it wrote is in the page cache or on disk. */
 async function syncAfterExit(server: MysqldServer): Promise<void> {
-  const { host, bootId, paths } = server.options;
-  if (!host.host.running || host.host.bootId !== bootId) return;
+  const { host, paths } = server.options;
+  if (!host.host.running || !isPageCacheIntact(host.host, server.currentHost)) return;
   await server.waitUntilExited();
   await syncLogs(paths.datadir);
   await host.saveHost({ ...host.host, running: false });

@@ -111,7 +111,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     if (state.kind === "serve") await this.adoptRunningMysqld();
     const isFenced = state.kind === "serve" && (await fenceIfStartupUnfinished(this.server, this.monitor));
     const running = isFenced ? this.server.runningPid !== undefined : state.kind === "serve";
-    const unsafeData = mayHaveLostUnflushedData(this.options.host.host, this.options.bootId);
+    const unsafeData = mayHaveLostUnflushedData(this.options.host.host, this.server.currentHost);
     const writable = running && !isFenced && (state.armed || (await this.mayBeWritable()));
     // I7: a disarmed watchdog may still hold an unlimited lease from the previous agent. Disarming clears it.
     if (!state.armed) await this.watchdog(false);

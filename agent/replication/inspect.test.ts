@@ -1,5 +1,5 @@
 /** Tests how a new agent adopts a running mysqld. The supervisor and mysqld are fake sockets. */
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -38,20 +38,20 @@ async function listen(name: string, onConnection: (socket: Socket) => void): Pro
   await new Promise<void>((resolve) => server.listen(join(directory, name), resolve));
 }
 
-/** Reports a mysqld whose watchdog is armed, as if the previous agent had been the leader. */
-const supervisor = (): Promise<void> =>
+/** By default, reports a mysqld whose watchdog is armed, as if the previous agent had been the leader. */
+const supervisor = (mysqld: object = { pid: 7, kind: "serve", armed: true }): Promise<void> =>
   listen("supervisor", (socket) => {
     supervisors.push(socket);
     socket.on("data", (data) => {
       for (const line of data.toString().trim().split("\n")) {
         const { id } = JSON.parse(line) as { id: number };
-        const state = { pid: 7, kind: "serve", armed: true, shuttingDown: false, rssBytes: 0 };
+        const state = { ...mysqld, shuttingDown: false, rssBytes: 0 };
         socket.write(`${JSON.stringify({ id, ok: true, state })}\n`);
       }
     });
   });
 
-function createAgentMysqld(readOnlyMs = 100) {
+function createAgentMysqld(readOnlyMs = 100, relaxed = false) {
   const at = (name: string): string => join(directory, name);
   const options: Partial<ManagedMysqldOptions> = {
     bootId: "boot",
@@ -59,13 +59,13 @@ function createAgentMysqld(readOnlyMs = 100) {
       socket: at("mysqld"),
       supervisorSocket: at("supervisor"),
       datadir: "",
-      run: "",
+      run: directory,
       discarded: "",
       userConfig: "",
     },
     secrets: () => Promise.resolve({ system: { username: "porpoise", password: "" } }),
     host: {
-      host: { bootId: "boot", running: true, relaxed: false },
+      host: { bootId: "boot", running: true, relaxed },
       mustHaveData: true,
       saveHost: () => Promise.resolve(),
     },
@@ -88,6 +88,13 @@ test("a new agent opens the fencing sessions before any fence is requested", asy
   expect(await createAgentMysqld(10_000).inspect()).toEqual(found);
   // One connection kills the previous agent's sessions, and two are for the fence.
   expect(connections).toBeGreaterThanOrEqual(3);
+});
+
+test("a replica that crashed distrusts its data in a new pod, but not after a container restart", async () => {
+  await supervisor({ armed: false });
+  expect(await createAgentMysqld(100, true).inspect()).toMatchObject({ mysqld: "down", unsafeData: true });
+  await writeFile(join(directory, "my.cnf"), "");
+  expect(await createAgentMysqld(100, true).inspect()).toMatchObject({ mysqld: "down", unsafeData: false });
 });
 
 test("an unresponsive mysqld does not delay the agent's start", async () => {

@@ -56,9 +56,23 @@ export function buildRecordAfterDataSwap(
   };
 }
 
-/** Checks whether a power loss may have destroyed transactions that the member acknowledged. */
-export function mayHaveLostUnflushedData(host: HostBootRecord, bootId: string): boolean {
-  return host.running && host.relaxed && host.bootId !== "" && host.bootId !== bootId;
+/** Where the agent is running now. */
+export interface CurrentHost {
+  readonly bootId: string;
+  /** No agent has started mysqld in this pod yet. */
+  readonly isNewPod: boolean;
+}
+
+/**
+ * Checks whether the kernel still has everything that the last mysqld wrote. A volume that failed and was
+ * mounted again for a new pod has lost its unflushed writes, although the machine was not rebooted.
+ */
+export const isPageCacheIntact = (host: HostBootRecord, { bootId, isNewPod }: CurrentHost): boolean =>
+  host.bootId === bootId && !isNewPod;
+
+/** Checks whether a power loss or a volume failure may have destroyed transactions that the member acknowledged. */
+export function mayHaveLostUnflushedData(host: HostBootRecord, current: CurrentHost): boolean {
+  return host.running && host.relaxed && host.bootId !== "" && !isPageCacheIntact(host, current);
 }
 
 /**

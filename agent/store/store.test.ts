@@ -147,5 +147,14 @@ test.each([
     unsafe: false,
   },
 ])("data is unsafe only after a power loss while relaxed: $name", ({ host, unsafe }) => {
-  expect(mayHaveLostUnflushedData(host, "now")).toBe(unsafe);
+  expect(mayHaveLostUnflushedData(host, { bootId: "now", isNewPod: false })).toBe(unsafe);
+});
+
+test.each([
+  { name: "an unclean stop while relaxed", relaxed: true, running: true, unsafe: true },
+  { name: "a clean stop", relaxed: true, running: false, unsafe: false },
+  { name: "an unclean stop with flushing on every commit", relaxed: false, running: true, unsafe: false },
+])("data in a new pod on the same machine is unsafe after $name: $unsafe", ({ relaxed, running, unsafe }) => {
+  const host = { bootId: "now", relaxed, running };
+  expect(mayHaveLostUnflushedData(host, { bootId: "now", isNewPod: true })).toBe(unsafe);
 });

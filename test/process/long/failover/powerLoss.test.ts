@@ -60,7 +60,7 @@ async function flushRedoLog(): Promise<void> {
   await replicate(INSERT, INSERT);
 }
 
-async function cutPower({ flushesBinlog = false, durable = {} } = {}): Promise<void> {
+async function cutPower({ flushesBinlog = false, reboots = true, durable = {} } = {}): Promise<void> {
   await replica.end();
   if (flushesBinlog)
     for (const name of await readdir(datadir))
@@ -69,7 +69,7 @@ async function cutPower({ flushesBinlog = false, durable = {} } = {}): Promise<v
   await volume.remount();
   const file = join(volume.mountPoint, "agent/state.json");
   const record = JSON.parse(await readFile(file, "utf8"));
-  Object.assign(record.host, { bootId: "before the power cut" });
+  if (reboots) Object.assign(record.host, { bootId: "before the power cut" });
   Object.assign(record.durable, durable);
   await writeFile(file, JSON.stringify(record));
 }
@@ -163,6 +163,13 @@ test("InnoDB records the GTID of every kind of statement that cannot be repeated
   await cutPower();
   expect(await rejoin()).toEqual([RECOVERED]);
   expect(countGtids(await readLastRecovery("unrecorded"))).toBe(1);
+});
+
+test("a replica whose volume fails and is mounted for a new pod recovers without a reboot", async () => {
+  await flushRedoLog();
+  await cutPower({ reboots: false });
+  await rm(join(replica.directory, "run"), { recursive: true });
+  expect(await rejoin()).toEqual([RECOVERED]);
 });
 
 test("a second power cut during the recovery needs no clone", async () => {
