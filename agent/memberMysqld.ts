@@ -60,6 +60,7 @@ export async function buildMemberMysqlOptions(
     bindAddress: env.listen ?? "*",
     reportHost: getPeerHost(env, env.instance),
     address: env.podIp,
+    node: env.node,
     bootId: await readBootId(),
     durability: env.durability,
     rootHosts: ["localhost"],

@@ -12,7 +12,7 @@ import type { ReplicationTopology } from "./topology/topology";
 /** The dependencies that all topologies share. */
 type SharedTopologyOptions = Omit<
   RaftTopologyOptions & GroupTopologyOptions,
-  "mysql" | "mysqld" | "dataless" | "addressOf" | "tls" | "ip"
+  "mysql" | "mysqld" | "dataless" | "addressOf" | "tls" | "ip" | "node"
 >;
 
 export interface MysqldWithTopologyFactory {
@@ -43,7 +43,7 @@ async function createGroupMember(
     environment: { MYSQLD_PARENT_PID: String(process.ppid) },
   });
   const addressOf = (instance: string): string => `${getPeerHost(env, instance)}:${MYSQL_ADMIN_PORT}`;
-  const network = { addressOf, tls: env.paths.agentTls, ip: env.podIp };
+  const network = { addressOf, tls: env.paths.agentTls, ip: env.podIp, node: env.node };
   return {
     mysql: mysqld,
     createTopology: (options) => createGroupTopology({ ...options, ...network, mysqld }),

@@ -70,9 +70,10 @@ export function isMembershipConfirmed(state: GroupMemberState, now: number): boo
 }
 
 export const listGroupReaders = (state: GroupMemberState, now: number): readonly ReadEndpointCandidate[] =>
-  filterRecentReports(state.others, now).map(({ from, address, serving, lagMs, standing, writes }) => ({
+  filterRecentReports(state.others, now).map(({ from, address, node, serving, lagMs, standing, writes }) => ({
     instance: getInstanceName(from),
     ip: address,
+    node,
     serving,
     lagMs,
     follows: standing === "in",

@@ -44,6 +44,7 @@ export interface GroupMemberState {
   /** The cause of the lag, as text that follows the member's name. */
   readonly lagsFor?: string;
   readonly address: string;
+  readonly node?: string;
 }
 
 export const getLastKnownGroup = ({ config }: AgentStateStore["durable"]): LastKnownGroup | undefined =>
@@ -162,5 +163,6 @@ export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport
     serving: standing === "in" && look?.offline === false && !isEnding,
     lagMs: state.lagMs,
     address: state.address,
+    node: state.node,
   };
 }

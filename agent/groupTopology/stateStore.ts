@@ -14,6 +14,7 @@ export interface GroupLoopDependencies {
   readonly store: Pick<AgentStateStore, "durable" | "save">;
   /** The pod's IP address. */
   readonly address: string;
+  readonly node?: string;
   /** Returns the desired state, or undefined if the controller has not sent an intent yet. */
   readonly getDesiredState: () => DesiredGroupCluster | undefined;
   readonly getJoinSettings: () => Omit<GroupJoinSettings, "copies" | "clusterId" | "isMulti">;
@@ -51,6 +52,7 @@ export class GroupStateStore {
       isEnding: false,
       lagMs: 0,
       address: ports.address,
+      node: ports.node,
     };
   }
 

@@ -85,6 +85,7 @@ async function startAgent(played: FakeGroupMember): Promise<void> {
     traffic: { message: () => undefined, verb: () => undefined },
     addressOf: (instance: string) => `${instance}:3306`,
     ip: name,
+    node: `node-of-${name}`,
     exit: () => Promise.resolve(void (played.isGone = true)),
     fatal: (error) => {
       throw error;
@@ -477,3 +478,10 @@ test.each([
     await expect.poll(() => second.offline).toBe(offline);
   },
 );
+
+test("the members of a group learn each other's nodes for the EndpointSlices", async () => {
+  const [first] = await start();
+  const listNodes = () => first?.topology.readers().map(({ node }) => node) ?? [];
+  await waitUntil("the other members' reports", () => listNodes().length === 2, LIMIT_MS);
+  expect(listNodes().sort()).toEqual(["node-of-shop-1", "node-of-shop-2"]);
+});

@@ -59,6 +59,7 @@ export interface GroupTopologyOptions extends Omit<TerminationLimits, "now"> {
   readonly tls?: string;
   /** This pod's IP address. */
   readonly ip: string;
+  readonly node?: string;
   readonly clock: ClockPort;
   readonly log: AgentLogger;
   /** Stops mysqld, then exits the process. */
@@ -86,11 +87,12 @@ class GroupTopology implements ReplicationTopology {
   });
 
   constructor(private readonly options: GroupTopologyOptions) {
-    const { mysqld, store, ip, clock, log, fatal, publications } = options;
+    const { mysqld, store, ip, node, clock, log, fatal, publications } = options;
     this.loop = new GroupMemberLoop({
       mysqld,
       store,
       address: ip,
+      node,
       clock,
       log,
       fatal,

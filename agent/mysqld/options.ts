@@ -90,6 +90,8 @@ export interface ManagedMysqldOptions {
   readonly reportHost: string;
   /** The address for the replicas' EndpointSlice, reported in `observed` events. */
   readonly address: string;
+  /** The pod's node, reported with `address`. */
+  readonly node?: string;
   /** The kernel's boot id. */
   readonly bootId: string;
   /**

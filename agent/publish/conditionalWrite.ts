@@ -16,6 +16,8 @@ export interface StoredEndpointSlice {
   /** The slice's resourceVersion. */
   readonly version: string;
   readonly ips: readonly string[];
+  /** The addresses that an agent of an earlier release published without their node. */
+  readonly ipsWithoutNode?: readonly string[];
   /** A message for the user if the slice does not belong to this cluster. */
   readonly foreign?: string;
 }
@@ -126,8 +128,18 @@ export function decideSliceWrite(
       ? "write"
       : { result: "superseded", term: current.term, clusterId: current.clusterId };
   if (current.term > request.term) return { result: "superseded", term: current.term };
-  const same = current.term === request.term && hasSameEndpointIps(current.ips, request.endpoints);
-  return same ? { result: "same" } : "write";
+  return isSliceUpToDate(current, request) ? { result: "same" } : "write";
+}
+
+export function isSliceUpToDate(
+  slice: StoredEndpointSlice,
+  { term, endpoints }: Pick<PublishEndpointsRequest, "term" | "endpoints">,
+): boolean {
+  return (
+    slice.term === term &&
+    hasSameEndpointIps(slice.ips, endpoints) &&
+    !endpoints.some(({ ip, node }) => node !== undefined && slice.ipsWithoutNode?.includes(ip))
+  );
 }
 
 export function hasSameEndpointIps(ips: readonly string[], endpoints: readonly PublishedEndpoint[]): boolean {

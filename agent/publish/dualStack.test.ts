@@ -83,7 +83,7 @@ test("a new leader publishes both primary slices and empties both when its pod t
   const other = samplePeerState("shop-1.b", {
     answeredAt: performance.now() + 60_000,
     receiving: TERM,
-    health: { serving: true, lagMs: 0, address: "10.0.0.2" },
+    health: { serving: true, lagMs: 0, address: "10.0.0.2", node: "node-b" },
   });
   const state: RaftState = {
     ...createInitialRaftState({ ...createDurableRaftState("shop-0.a"), term: TERM }, tuning),
@@ -118,6 +118,7 @@ test("a new leader publishes both primary slices and empties both when its pod t
     },
     { timeout: 10_000 },
   );
+  expect(api.slices.get("shop-replicas.second")?.endpoints).toMatchObject([{ nodeName: "node-b" }]);
   clearInterval(follow);
   await publisher.withdraw();
   expect([getAddresses("shop-primary"), getAddresses("shop-primary.second")]).toEqual([[], []]);

@@ -91,22 +91,27 @@ interface Metadata {
   readonly ownerReferences?: readonly SliceOwnerReference[];
 }
 
+interface Endpoint {
+  readonly addresses?: readonly string[];
+  readonly nodeName?: string;
+}
+
 export function getSliceOwners(object: unknown): readonly SliceOwnerReference[] {
   return (object as { metadata?: Metadata }).metadata?.ownerReferences ?? [];
 }
 
 /** Extracts the fields that the conditional write needs. */
 export function parseEndpointSlice(object: unknown, cluster: string): StoredEndpointSlice {
-  const { metadata, endpoints } = object as {
-    metadata?: Metadata;
-    endpoints?: { addresses?: string[] }[] | null;
-  };
+  const { metadata, endpoints } = object as { metadata?: Metadata; endpoints?: Endpoint[] | null };
+  const listIps = (matches: (endpoint: Endpoint) => boolean): string[] =>
+    (endpoints ?? []).filter(matches).flatMap(({ addresses }) => addresses ?? []);
   const term = Number(metadata?.annotations?.[ANNOTATION.term] ?? 0);
   return {
     term: Number.isSafeInteger(term) ? term : 0,
     clusterId: metadata?.annotations?.[ANNOTATION.clusterId],
     version: metadata?.resourceVersion ?? "",
-    ips: (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
+    ips: listIps(() => true),
+    ipsWithoutNode: listIps(({ nodeName }) => nodeName === undefined),
     foreign: describeOwnershipConflict(metadata ?? {}, cluster),
   };
 }

@@ -1,5 +1,6 @@
 import { readFile, rm } from "node:fs/promises";
 import * as path from "node:path";
+import type { V1Endpoint } from "@kubernetes/client-node";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { PublishEndpointsRequest } from "../../api/wire/publish";
@@ -192,6 +193,24 @@ function startPublisher(
 }
 const noPeer = (): Promise<EndpointPublishOutcome> => Promise.reject(new Error("no route"));
 
+const READ_SLICES = ["shop-replicas", "shop-eu"];
+
+/** Starts a leader whose only replica belongs to the pool `eu`. `report()` makes that replica unresponsive. */
+function startLeaderWithPool() {
+  const members = [{ name: "shop-0" }, { name: "shop-1", pool: "eu" }];
+  const intent = { members, maxLagMs: 1000, usePrimary: "never" } as unknown as ClusterIntent;
+  const fixture = startPublisher(leading(3), noPeer, intent);
+  fixture.publisher.follow();
+  fixture.ahead = 1_050; // The replicas have had time to repoint to the new leader.
+  return {
+    report(health?: Partial<PeerProgress["health"]>): void {
+      fixture.state = leading(3, leader(health ? [peer("shop-1.b", health, Infinity)] : []));
+      fixture.publisher.follow();
+    },
+    listEndpoints: (name: string): readonly V1Endpoint[] => api.slices.get(name)?.endpoints ?? [],
+  };
+}
+
 describe("the publisher", () => {
   test("reports kube-proxy as busy for a second after a change", async () => {
     const fixture = startPublisher(leading(3), noPeer);
@@ -310,6 +329,15 @@ describe("the publisher", () => {
       );
     await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.1"]), WAIT_OPTIONS);
     expect(api.requests.filter((line) => line.startsWith("PUT"))).toEqual(["PUT shop-replicas"]);
+  });
+
+  test("adds a member's node to its endpoints as soon as the member reports it", async () => {
+    const { report, listEndpoints } = startLeaderWithPool();
+    const listNodes = () => READ_SLICES.map((name) => listEndpoints(name).map(({ nodeName }) => nodeName));
+    report({}); // An agent of an earlier release reports no node.
+    await vi.waitFor(() => expect(listNodes()).toEqual([[undefined], [undefined]]), WAIT_OPTIONS);
+    report({ node: "node-b" });
+    await vi.waitFor(() => expect(listNodes()).toEqual([["node-b"], ["node-b"]]), WAIT_OPTIONS);
   });
 
   test("attaches events to the MySQLCluster", async () => {

@@ -5,6 +5,7 @@
  * The primary's slice is on the critical path of a failover. It is read while this member requests votes, so
  * that publishing during the promotion takes one conditional PUT on an open connection.
  */
+import { isDeepStrictEqual } from "node:util";
 import { computeBackoffMs } from "../../lib/backoff";
 import { getErrorMessage } from "../../lib/errorMessage";
 import type { ClusterIntent } from "../../api/wire/intent";
@@ -21,6 +22,7 @@ import {
   ConditionalSliceWriter,
   decideSliceWrite,
   hasSameEndpointIps,
+  isSliceUpToDate,
   type EndpointPublishOutcome,
   type PublishedServiceName,
   type StoredEndpointSlice,
@@ -287,10 +289,7 @@ class TargetPublisher implements EndpointPublisher {
   private createSliceReconciler(service: string): ValueReconciler<PublishEndpointsRequest> {
     return createValueReconciler<PublishEndpointsRequest>({
       apply: (request) => this.applyReplicas(request),
-      same: (a, b) => {
-        const ips = a.endpoints.map(({ ip }) => ip);
-        return a.term === b.term && hasSameEndpointIps(ips, b.endpoints);
-      },
+      same: isDeepStrictEqual,
       everyMs: REPLICAS_WRITE_INTERVAL_MS,
       missingMs: ["primary", "replicas"].includes(parseSliceKey(service).of) ? 0 : POOL_REMOVAL_GRACE_MS,
       onError: (error) =>
@@ -400,7 +399,7 @@ class TargetPublisher implements EndpointPublisher {
         return void (await this.writer.refresh("replicas"));
       // A read that overlapped a write may be stale.
       const isOld = this.publishing !== undefined || this.publications !== before;
-      const isIntact = primary?.term === term && hasSameEndpointIps(primary.ips, this.primaryEndpoints());
+      const isIntact = primary && isSliceUpToDate(primary, { term, endpoints: this.primaryEndpoints() });
       if (isIntact) this.fault = undefined;
       else if (!isOld && this.options.topology.member().handsOver !== true) this.publishPrimary(term);
       for (const reconciler of this.slices.values())

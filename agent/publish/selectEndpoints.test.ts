@@ -154,7 +154,7 @@ test.each([
 ])(
   "with writers: %s, the primary Service excludes lagging, read-only and removed members",
   (writers, expected) => {
-    const reader = { serving: true, follows: true, writes: true, lagMs: 0, ip: "10.0.0.9" };
+    const reader = { serving: true, follows: true, writes: true, lagMs: 0, ip: "10.0.0.9", node: "node-b" };
     const readers = [{}, { lagMs: 2_000 }, { writes: false }, {}].map((more, at) => ({
       ...reader,
       instance: `shop-${at + 1}`,
@@ -167,5 +167,6 @@ test.each([
       () => readers,
     );
     expect(found.map(({ instance }) => instance)).toEqual(expected);
+    expect(found.at(-1)?.node).toBe(writers === "all" ? "node-b" : undefined);
   },
 );

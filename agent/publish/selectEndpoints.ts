@@ -69,6 +69,7 @@ export function selectPoolEndpoints({
   return pools;
 }
 
-function toEndpoint({ instance, ip }: ReadEndpointCandidate): PublishedEndpoint {
-  return { instance, pod: resourceNames.pod(instance), ip };
+/** A Service with a `Local` traffic policy ignores endpoints without a node. */
+function toEndpoint({ instance, ip, node }: ReadEndpointCandidate): PublishedEndpoint {
+  return { instance, pod: resourceNames.pod(instance), ip, node };
 }

@@ -12,9 +12,16 @@ export function listRaftReaders(
   const maxReplyAgeMs = 2 * tuning.electionMaxMs;
   return Object.values(role.peers).flatMap(({ id, answeredAt, health, receiving }) => {
     if (health === undefined || now - answeredAt > maxReplyAgeMs) return [];
-    const { address, serving, lagMs } = health;
+    const { address, node, serving, lagMs } = health;
     return [
-      { instance: getInstanceName(id), ip: address, serving, lagMs, follows: receiving === durable.term },
+      {
+        instance: getInstanceName(id),
+        ip: address,
+        node,
+        serving,
+        lagMs,
+        follows: receiving === durable.term,
+      },
     ];
   });
 }

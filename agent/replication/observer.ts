@@ -177,8 +177,9 @@ export class ReplicationObserver {
       sourcePort: status && Number(status["Source_Port"]),
       replication: summariseReplication(status),
     };
-    const { address } = this.server.options;
-    this.emit({ type: "observed", received, executed, health: { serving, lagMs: lagMs ?? 0, address } });
+    const { address, node } = this.server.options;
+    const health = { serving, lagMs: lagMs ?? 0, address, node };
+    this.emit({ type: "observed", received, executed, health });
   }
 
   private getSourceReport(): ReplicationLagObservation["source"] {

@@ -90,6 +90,8 @@ export interface ReadEndpointCandidate {
   readonly instance: string;
   /** The pod's IP address, or "" if unknown. */
   readonly ip: string;
+  /** The pod's node. Agents of earlier releases do not report it. */
+  readonly node?: string;
   /** The member's mysqld is replicating and accepts clients. */
   readonly serving: boolean;
   readonly lagMs: number;

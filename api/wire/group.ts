@@ -68,5 +68,7 @@ export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   waitsForLock: trueOrAbsentSchema,
   /** The pod's IP address. */
   address: stringSchema,
+  /** The pod's node. Agents of earlier releases omit it. */
+  node: maybe(stringSchema),
 });
 export type GroupMemberReport = InferMessage<typeof GROUP_MEMBER_REPORT_SCHEMA>;

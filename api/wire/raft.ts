@@ -79,6 +79,8 @@ const HEALTH = objectSchema({
     transform((ms) => ms ?? Infinity),
   ),
   address: stringSchema,
+  /** The pod's node. Agents of earlier releases omit it. */
+  node: maybe(stringSchema),
 });
 export type FollowerHealth = InferMessage<typeof HEALTH>;
 

@@ -49,6 +49,7 @@ interface Service {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
   readonly spec: {
     readonly type: string;
+    readonly internalTrafficPolicy?: string;
     readonly clusterIPs: readonly string[];
     readonly ports: readonly [{ readonly port: number; readonly nodePort?: number }];
   };
@@ -139,13 +140,14 @@ async function listClientEndpoints(): Promise<ClientEndpoint[]> {
 async function runWithReconnectingClients(
   endpoints: readonly ClientEndpoint[],
   run: () => Promise<void>,
+  netns: string = SANDBOX_CONTROL_PLANE.netns,
 ): Promise<ReadonlyMap<string, EndpointStatistics>> {
   const settings: ReconnectingClientSettings = {
     ...(await readApplicationCredentials(SHOP_CLUSTER)),
     doors: endpoints,
   };
   const program = [process.execPath, "--import", "tsx", "test/e2e/long/reconnectingClients.ts"];
-  const client = spawnInNetns(SANDBOX_CONTROL_PLANE.netns, program, { cwd: CHECKOUT_ROOT });
+  const client = spawnInNetns(netns, program, { cwd: CHECKOUT_ROOT });
   let [output, errors] = ["", ""];
   client.stdout?.on("data", (data) => (output += String(data)));
   client.stderr?.on("data", (data) => (errors += String(data)));
@@ -209,6 +211,53 @@ clusterTest(
       expect(Object.keys(seen.get(member)?.pods ?? {}), member).toEqual([pod]);
     }
     expect(seen.get("replicas' node port")?.connections).toBeGreaterThan(MIN_CONNECTIONS);
+  },
+);
+
+clusterTest(
+  "read Services with a Local traffic policy route to the replicas on the client's node",
+  async () => {
+    const primary = await waitForStablePrimary();
+    const setPolicy = (internalTrafficPolicy: string): Promise<void> =>
+      patchClusterSpec(SHOP_CLUSTER, {
+        services: { replicas: { internalTrafficPolicy } },
+        readReplicas: [{ name: POOL, instances: 1, service: { internalTrafficPolicy } }],
+      });
+    const pool = resourceNames.poolService(SHOP_CLUSTER.name, POOL);
+    const replicas = [...MEMBERS.filter((name) => name !== primary.name), `${pool}-0`];
+    const podsByService = {
+      [resourceNames.replicasService(SHOP_CLUSTER.name)]: replicas.map(resourceNames.pod),
+      [pool]: [resourceNames.pod(`${pool}-0`)],
+    };
+    await setPolicy("Local");
+    try {
+      for (const [name, pods] of Object.entries(podsByService)) {
+        const { spec } = await awaitService(
+          name,
+          (service) => service.spec.internalTrafficPolicy === "Local",
+        );
+        const endpoint = { name, host: spec.clusterIPs[0] ?? "", port: spec.ports[0].port, writes: false };
+        const nodes = await Promise.all(
+          pods.map((pod) =>
+            kubectl(["-n", E2E_NAMESPACE, "get", "pod", pod, "-o", "jsonpath={.spec.nodeName}"]),
+          ),
+        );
+        for (const node of SANDBOX_NODES) {
+          const local = pods.filter((_, index) => nodes[index]?.trim() === node.name).sort();
+          await waitFor(
+            `${name} to route from ${node.name} to [${local.join()}]`,
+            { deadlineMs: 60_000 },
+            async () => {
+              const seen = await runWithReconnectingClients([endpoint], () => sleep(5_000), node.netns);
+              const reached = Object.keys(seen.get(name)?.pods ?? {}).sort();
+              return reached.join() === local.join() ? { value: true } : JSON.stringify(seen.get(name));
+            },
+          );
+        }
+      }
+    } finally {
+      await setPolicy("Cluster");
+    }
   },
 );
 
