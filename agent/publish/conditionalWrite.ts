@@ -15,7 +15,9 @@ export interface StoredEndpointSlice {
   readonly clusterId?: string;
   /** The slice's resourceVersion. */
   readonly version: string;
+  /** The addresses that receive new connections. */
   readonly ips: readonly string[];
+  readonly drainingIps?: readonly string[];
   /** The addresses that an agent of an earlier release published without their node. */
   readonly ipsWithoutNode?: readonly string[];
   /** A message for the user if the slice does not belong to this cluster. */
@@ -76,7 +78,7 @@ export class ConditionalSliceWriter {
   }
 
   /**
-   * Empties the slice if `ip` is its only endpoint, and returns whether it did. The term is kept, because a
+   * Empties the slice if `ip` is its only ready endpoint, and returns whether it did. The term is kept, because a
    * withdrawal implies nothing about who the leader is.
    * @throws if the store is unreachable.
    */
@@ -133,11 +135,12 @@ export function decideSliceWrite(
 
 export function isSliceUpToDate(
   slice: StoredEndpointSlice,
-  { term, endpoints }: Pick<PublishEndpointsRequest, "term" | "endpoints">,
+  { term, endpoints, draining = [] }: Pick<PublishEndpointsRequest, "term" | "endpoints" | "draining">,
 ): boolean {
   return (
     slice.term === term &&
     hasSameEndpointIps(slice.ips, endpoints) &&
+    hasSameEndpointIps(slice.drainingIps ?? [], draining) &&
     !endpoints.some(({ ip, node }) => node !== undefined && slice.ipsWithoutNode?.includes(ip))
   );
 }

@@ -59,7 +59,8 @@ export function buildEndpointSlice(
   const { cluster, namespace, podIp } = context;
   const name = getEndpointSliceName(cluster, request.service);
   const { of, isSecond } = parseSliceKey(request.service);
-  const [first] = request.endpoints;
+  const { endpoints, draining = [] } = request;
+  const [first] = [...endpoints, ...draining];
   const isOfIPv6 = first === undefined ? isIPv6(podIp) !== isSecond : isIPv6(first.ip);
   return {
     apiVersion: "discovery.k8s.io/v1",
@@ -79,7 +80,10 @@ export function buildEndpointSlice(
     addressType: isOfIPv6 ? "IPv6" : "IPv4",
     // The name must be that of the Service's port, or kube-proxy finds no endpoint for it.
     ports: [{ name: "mysql", port: MYSQL_PORT, protocol: "TCP" }],
-    endpoints: request.endpoints.map((endpoint) => buildEndpoint(endpoint, namespace)),
+    endpoints: [
+      ...endpoints.map((endpoint) => buildEndpoint(endpoint, namespace, true)),
+      ...draining.map((endpoint) => buildEndpoint(endpoint, namespace, false)),
+    ],
   };
 }
 
@@ -93,6 +97,7 @@ interface Metadata {
 
 interface Endpoint {
   readonly addresses?: readonly string[];
+  readonly conditions?: { readonly ready?: boolean };
   readonly nodeName?: string;
 }
 
@@ -110,7 +115,8 @@ export function parseEndpointSlice(object: unknown, cluster: string): StoredEndp
     term: Number.isSafeInteger(term) ? term : 0,
     clusterId: metadata?.annotations?.[ANNOTATION.clusterId],
     version: metadata?.resourceVersion ?? "",
-    ips: listIps(() => true),
+    ips: listIps(({ conditions }) => conditions?.ready !== false),
+    drainingIps: listIps(({ conditions }) => conditions?.ready === false),
     ipsWithoutNode: listIps(({ nodeName }) => nodeName === undefined),
     foreign: describeOwnershipConflict(metadata ?? {}, cluster),
   };
@@ -136,10 +142,11 @@ const hasOwnershipMarker = (
   annotations?.[ANNOTATION.term] !== undefined ||
   ownerReferences.some(({ kind, name }) => kind === "MySQLCluster" && name === cluster);
 
-function buildEndpoint({ pod, ip, node }: PublishedEndpoint, namespace: string): object {
+/** A draining endpoint must not be `serving`, or kube-proxy would use it whenever none is ready. */
+function buildEndpoint({ pod, ip, node }: PublishedEndpoint, namespace: string, ready: boolean): object {
   return {
     addresses: [ip],
-    conditions: { ready: true, serving: true, terminating: false },
+    conditions: { ready, serving: ready, terminating: !ready },
     nodeName: node,
     targetRef: { kind: "Pod", name: pod, namespace },
   };

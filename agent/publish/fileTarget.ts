@@ -67,8 +67,10 @@ function createFileSliceStore(directory: string): EndpointSliceStore {
   };
 }
 
-function toStoredSlice({ term, clusterId, version, endpoints }: EndpointSliceFile): StoredEndpointSlice {
-  return { term, clusterId, version: String(version), ips: endpoints.map(({ ip }) => ip) };
+function toStoredSlice(file: EndpointSliceFile): StoredEndpointSlice {
+  const { term, clusterId, version, endpoints, draining = [] } = file;
+  const drainingIps = draining.map(({ ip }) => ip);
+  return { term, clusterId, version: String(version), ips: endpoints.map(({ ip }) => ip), drainingIps };
 }
 
 const writeJsonFile = (file: string, content: object): Promise<void> =>

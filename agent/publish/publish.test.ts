@@ -340,6 +340,25 @@ describe("the publisher", () => {
     await vi.waitFor(() => expect(listNodes()).toEqual([["node-b"], ["node-b"]]), WAIT_OPTIONS);
   });
 
+  test("keeps a lagging or stopping replica as a terminating endpoint while it responds", async () => {
+    const { report, listEndpoints } = startLeaderWithPool();
+    const expectConditions = (...expected: object[]): Promise<void> =>
+      vi.waitFor(() => {
+        for (const name of READ_SLICES)
+          expect(listEndpoints(name).map(({ conditions }) => conditions)).toEqual(expected);
+      }, WAIT_OPTIONS);
+    for (const change of [{ lagMs: 1_001 }, { serving: false }]) {
+      report({ node: "node-b" });
+      await expectConditions({ ready: true, serving: true, terminating: false });
+      report({ node: "node-b", ...change });
+      await expectConditions({ ready: false, serving: false, terminating: true });
+    }
+    // The replica starts to drain once it no longer finds its address here.
+    expect((await target.slices.read("replicas"))?.ips).toEqual([]);
+    report();
+    await expectConditions();
+  });
+
   test("attaches events to the MySQLCluster", async () => {
     const { publisher: one } = startPublisher(leading(3), noPeer);
     const message = "shop-0 took over as primary in term 3 (the leader was silent)";

@@ -29,7 +29,12 @@ import {
 } from "./conditionalWrite";
 import { recordEventWithRetries } from "./events";
 import type { PrimaryServiceWatcher } from "./primaryService";
-import { selectPoolEndpoints, selectPrimaryEndpoints, selectReplicaEndpoints } from "./selectEndpoints";
+import {
+  selectDrainingEndpoints,
+  selectPoolEndpoints,
+  selectPrimaryEndpoints,
+  selectReplicaEndpoints,
+} from "./selectEndpoints";
 import { toSecondFamilySliceKey, DualStackAddressCache, parseSliceKey } from "./dualStack";
 import { writeSliceWithPeerFallback } from "./writeWithPeers";
 
@@ -102,6 +107,8 @@ class TargetPublisher implements EndpointPublisher {
   private readonly writer: ConditionalSliceWriter;
   /** One reconciler for the replicas and one per pool, so that a failing slice does not delay the others. */
   private readonly slices = new Map<string, ValueReconciler<PublishEndpointsRequest>>();
+  /** The ready and draining endpoints that were last requested for each read Service. */
+  private readonly listed = new Map<string, readonly PublishedEndpoint[]>();
   private readonly role: ValueReconciler<MemberRole>;
   private readonly second: DualStackAddressCache;
   private readonly refreshing: NodeJS.Timeout;
@@ -148,7 +155,7 @@ class TargetPublisher implements EndpointPublisher {
     this.publishing = term;
     this.publications += 1;
     const since = this.options.now();
-    this.syncSecondFamily(new Map([["primary", this.primaryEndpoints()]]), term);
+    this.syncSecondFamily("primary", term, this.primaryEndpoints());
     void this.keepPublishing(term, since).finally(() => {
       if (this.publishing === term) this.publishing = undefined;
     });
@@ -250,9 +257,14 @@ class TargetPublisher implements EndpointPublisher {
       ["replicas", selectReplicaEndpoints({ ...health, self, usePrimary, wanted })],
       ...selectPoolEndpoints({ ...health, members }),
     ]);
-    for (const [service, endpoints] of services)
-      this.getReconciler(service).setDesired({ service, ...by, endpoints });
-    this.syncSecondFamily(new Map([["primary", this.primaryEndpoints()], ...services]), member.epoch);
+    this.syncSecondFamily("primary", member.epoch, this.primaryEndpoints());
+    const responding = [self, ...health.readers];
+    for (const [service, endpoints] of services) {
+      const draining = selectDrainingEndpoints(this.listed.get(service) ?? [], endpoints, responding);
+      this.listed.set(service, [...endpoints, ...draining]);
+      this.getReconciler(service).setDesired({ service, ...by, endpoints, draining });
+      this.syncSecondFamily(service, member.epoch, endpoints, draining);
+    }
     const secondFamilySlices = policy.bothFamilies
       ? ["primary", ...services.keys()].map(toSecondFamilySliceKey)
       : [];
@@ -260,18 +272,19 @@ class TargetPublisher implements EndpointPublisher {
     for (const service of this.slices.keys()) if (!kept.includes(service)) this.forget(service);
   }
 
-  /** Publishes the same Services for the second IP family, if any Service is dual-stack. */
+  /** Publishes the same pods for the second IP family, if any Service is dual-stack. */
   private syncSecondFamily(
-    services: ReadonlyMap<string, readonly PublishedEndpoint[]>,
+    of: string,
     term: LeadershipEpoch,
+    ready: readonly PublishedEndpoint[],
+    leaving: readonly PublishedEndpoint[] = [],
   ): void {
     if (!this.options.intent()?.bothFamilies) return;
     const by = { ...identifyWriter(this.options.topology.member()), term };
-    for (const [of, endpoints] of services) {
-      const second = this.second.translateEndpoints(endpoints);
-      const service = toSecondFamilySliceKey(of);
-      if (second !== undefined) this.getReconciler(service).setDesired({ service, ...by, endpoints: second });
-    }
+    const endpoints = this.second.translateEndpoints(ready);
+    const draining = this.second.translateEndpoints(leaving);
+    const service = toSecondFamilySliceKey(of);
+    if (endpoints) this.getReconciler(service).setDesired({ service, ...by, endpoints, draining });
   }
 
   private getReconciler(service: string): ValueReconciler<PublishEndpointsRequest> {
@@ -284,6 +297,7 @@ class TargetPublisher implements EndpointPublisher {
   private forget(pool: string): void {
     this.slices.get(pool)?.close();
     this.slices.delete(pool);
+    this.listed.delete(pool);
   }
 
   private createSliceReconciler(service: string): ValueReconciler<PublishEndpointsRequest> {

@@ -5,6 +5,7 @@ import type { PeerProgress } from "../raft/types";
 import { listRaftReaders } from "../raftTopology/readers";
 import type { ReadEndpointCandidate } from "../topology/member";
 import {
+  selectDrainingEndpoints,
   selectPoolEndpoints,
   selectPrimaryEndpoints,
   selectReplicaEndpoints,
@@ -137,6 +138,22 @@ describe("a read replica pool's Service", () => {
     if (members.some(({ delayMs }) => delayMs)) expect([...elsewhere.values()].flat()).toEqual([]);
   });
 });
+
+const replica = { instance: "shop-1", pod: "shop-1-0", ip: "10.0.0.2", node: "node-b" };
+test.each([
+  { name: "has left the ready endpoints", drains: true },
+  { name: "is still ready", ready: [replica], drains: false },
+  { name: "was never an endpoint", previous: [], drains: false },
+  { name: "no longer responds", responding: [], drains: false },
+  { name: "has a new address", responding: [{ ...replica, ip: "10.0.0.7" }], drains: false },
+  { name: "lost its address to a ready member", ready: [{ ...replica, instance: "shop-2" }], drains: false },
+  { name: "runs an earlier release", responding: [{ ...replica, node: undefined }], drains: false },
+])(
+  "a replica that $name is a draining endpoint: $drains",
+  ({ previous = [replica], ready = [], responding = [replica], drains }) => {
+    expect(selectDrainingEndpoints(previous, ready, responding)).toEqual(drains ? [replica] : []);
+  },
+);
 
 test("a pool's slice has the name of its Service", () => {
   const request = { service: "reports", term: TERM, leader: "shop-0.a", endpoints: [] };

@@ -35,6 +35,8 @@ export const PUBLISH_REQUEST_SCHEMA = objectSchema({
   term: positiveIntegerSchema,
   leader: nameSchema,
   endpoints: boundedListSchema(PUBLISHED_ENDPOINT, MAX_ENDPOINTS),
+  /** Endpoints that keep their connections but receive no new ones. Agents of earlier releases omit them. */
+  draining: maybe(boundedListSchema(PUBLISHED_ENDPOINT, MAX_ENDPOINTS)),
   /** Terms are comparable only within one cluster ID, and a quorum recovery assigns a new ID. */
   clusterId: maybe(stringSchema),
   /** The cluster's earlier IDs. A slice written under one of them is obsolete. */

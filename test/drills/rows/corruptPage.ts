@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { resolvePodPathOnHost } from "../../../sandbox/faults";
 import { connectWithCredentials, readApplicationCredentials } from "../../kit/clients/access";
-import { readCluster, readInstancePods } from "../../kit/cluster/read";
+import { readCluster, readInstancePods, readServiceEndpoints } from "../../kit/cluster/read";
 import type { InstancePodSnapshot } from "../../kit/cluster/snapshot";
 import { buildVictimScanSql, buildVictimTableSql, damagePage } from "../../kit/corruptPage";
 import type { DrillContext } from "../context";
@@ -39,15 +39,7 @@ async function expectOutOfService(drill: DrillContext, { instance, ip = "" }: In
     const outcome = await login.then((connection) => connection.end(), String);
     return /offline/.test(outcome ?? "") || `a login ended with ${outcome}`;
   });
-  const routed = await drill.kubectl(
-    "get",
-    "endpointslices",
-    "-l",
-    "kubernetes.io/service-name=shop-replicas",
-    "-o",
-    "jsonpath={.items[*].endpoints[*].addresses[*]}",
-  );
-  expect(routed.split(" ")).not.toContain(ip);
+  expect((await readServiceEndpoints(drill.cluster, "replicas")).addresses).not.toContain(ip);
 }
 
 async function corruptPrimary(drill: DrillContext): Promise<void> {

@@ -1,4 +1,5 @@
 /** Reads a sandbox cluster as an administrator could: from the API server and the agents' plain HTTP port. */
+import type { V1Endpoint } from "@kubernetes/client-node";
 import { KubeConfig } from "@kubernetes/client-node";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
@@ -78,9 +79,10 @@ export const readMemberStatus = (ip: string, timeoutMs = 2000): Promise<MemberSt
   getClientHost().fetchAgentStatus(ip, timeoutMs);
 
 interface Slice extends KubeObject {
-  readonly endpoints?: readonly { readonly addresses?: readonly string[] }[] | null;
+  readonly endpoints?: readonly V1Endpoint[] | null;
 }
 
+/** Returns only the ready endpoints. */
 export async function readServiceEndpoints(
   ref: ClusterRef,
   service: "primary" | "replicas",
@@ -96,7 +98,9 @@ export async function readServiceEndpoints(
   const term = slice?.metadata.annotations?.[ANNOTATION.term];
   return {
     term: term === undefined ? undefined : Number(term),
-    addresses: (slice?.endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
+    addresses: (slice?.endpoints ?? []).flatMap(({ addresses, conditions }) =>
+      conditions?.ready === false ? [] : addresses,
+    ),
   };
 }
 
