@@ -138,12 +138,19 @@ describe("the scratch volume", () => {
   const large = buildSampleCluster({ storage: { size: "100Gi" } });
   test.each<[string, ObservedInstance | undefined, number]>([
     ["is 1.2 times the used space", full(40, 100), 48],
-    ["is at least as large as mysqld needs", full(0.1, 100), 2],
     ["is based on the requested size when the source shares a larger disk", full(900, 1_000), 120],
     ["is based on the measured data size when the agent reports it", full(900, 1_000, 10 * GIB), 12],
     ["fits the data of a manually expanded volume", full(300, 500, 300 * GIB), 360],
     ["is based on the requested size when disk usage is unknown", undefined, 120],
   ])("%s", (_, source, expected) => expect(computeScratchSizeGib(large, source)).toBe(expected));
+
+  test.each([
+    ["100Gi", 10],
+    ["4Gi", 4],
+    ["1Gi", 2],
+  ])("for almost no data on a volume of %s has %i GiB, which the storage accepts", (size, expected) =>
+    expect(computeScratchSizeGib(buildSampleCluster({ storage: { size } }), full(0.1, 1))).toBe(expected),
+  );
 
   test.each([
     ["excludes the binary logs of a backup's source", 70 * GIB, 12],

@@ -16,6 +16,11 @@ const GIB = 2 ** 30;
 const SHARED_DISK_RATIO = 1.2;
 /** Space for mysqld's own files, even without user data. */
 const MIN_SIZE_GIB = 2;
+/**
+ * Some storage refuses small volumes, such as those below 4 GiB on GKE Hyperdisk. A smaller data volume shows
+ * that its own size is accepted.
+ */
+const PORTABLE_SIZE_BYTES = 10 * GIB;
 
 /** Returns the class to pass to `buildScratchVolume`, or undefined for the default StorageClass. */
 export async function findScratchStorageClass(
@@ -85,5 +90,6 @@ export function computeScratchSizeGib(
   const claimed = parseQuantity(resolveGroupSpec(spec, source?.group ?? INSTANCES_GROUP).storage.size);
   const { totalBytes = Infinity, freeBytes = 0, ownBytes } = source?.member?.disk ?? {};
   const inUse = ownBytes ?? Math.min(totalBytes - freeBytes, claimed);
-  return Math.max(MIN_SIZE_GIB, Math.ceil((SIZE_MARGIN * inUse) / GIB));
+  const bytes = Math.max(SIZE_MARGIN * inUse, Math.min(PORTABLE_SIZE_BYTES, claimed));
+  return Math.max(MIN_SIZE_GIB, Math.ceil(bytes / GIB));
 }
