@@ -242,14 +242,24 @@ function buildJob(
           labels: own.labels,
           annotations: {
             ...own.annotations,
-            // An eviction by an autoscaler could waste hours of copying.
-            "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
-            "karpenter.sh/do-not-disrupt": "true",
+            ...buildAutoscalerAnnotations(recipe.affinity),
           },
         },
         recipe: { runsOnce: true, graceSeconds: 10, ...recipe },
       }),
     },
+  };
+}
+
+/**
+ * An eviction by an autoscaler could waste hours of copying. GKE Autopilot sends pods that are not safe to evict
+ * to separate nodes, where they cannot join another pod, so a Job that must do so omits that annotation.
+ */
+function buildAutoscalerAnnotations({ podAffinity }: V1Affinity = {}): Record<string, string> {
+  const joinsPod = (podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).length > 0;
+  return {
+    ...(!joinsPod && { "cluster-autoscaler.kubernetes.io/safe-to-evict": "false" }),
+    "karpenter.sh/do-not-disrupt": "true",
   };
 }
 

@@ -1,6 +1,7 @@
 /** Tests the affinity of pods that share a ReadWriteOnce store volume. */
 import { expect, test } from "vitest";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../../test/kit/controller/fakes";
+import { buildStoreOnlyJob } from "./jobs";
 import { addStoreVolumeAffinity } from "./sameNode";
 
 const place = { place: {}, oneNode: "backups" };
@@ -51,4 +52,16 @@ test.each([
   { nodeSelector: { pool: "backups" } },
 ])("does not prefer a member's node when the backup pods are placed with %o", (pod) => {
   expect(listPreferences({ backup: { job: { pod } } })).toBeUndefined();
+});
+
+test.each([
+  ["omits safe-to-evict from a Job that must join another pod", place, undefined],
+  ["marks any other Job as not safe to evict", { place: {} }, "false"],
+])("%s", (_, store, expected) => {
+  const owner = { apiVersion: "v1", kind: "Owner", name: "owner", uid: "1" };
+  const input = { name: "job", namespace: "retail", labels: {}, config: {}, owner, deadlineSeconds: 1 };
+  const job = buildStoreOnlyJob({ ...input, command: "list", store }, SAMPLE_CONTROLLER_SETTINGS);
+  const { annotations = {} } = job.spec?.template.metadata ?? {};
+  expect(annotations["cluster-autoscaler.kubernetes.io/safe-to-evict"]).toBe(expected);
+  expect(annotations["karpenter.sh/do-not-disrupt"]).toBe("true");
 });

@@ -28,7 +28,6 @@ spec:
         porpoise.dev/cluster: shop
       annotations:
         porpoise.dev/job: '{"store":{"kind":"s3","bucket":"shop-mysql","prefix":"prod","credentials":"/etc/porpoise/store","region":"eu-west-1"},"path":"5e0c/base/x","data":"/data","beside":true}'
-        cluster-autoscaler.kubernetes.io/safe-to-evict: 'false'
         karpenter.sh/do-not-disrupt: 'true'
     spec:
       restartPolicy: Never
