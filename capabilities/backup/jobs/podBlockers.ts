@@ -119,7 +119,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     "Set a smaller spec.backup.scratch.size, or raise the limit",
   ],
   [
-    /PersistentVolume's node affinity/,
+    /PersistentVolume's node affinity|volume node affinity conflict/,
     "One of the pod's volumes is bound to a node where the pod is not allowed to run or does not fit",
   ],
   [/exceeded quota|usage per /, "Raise the limit"],

@@ -62,6 +62,18 @@ export const RESTORE_PERMISSIONS: readonly RbacPermission[] = [
     verbs: ["get", "create", "delete"],
     why: "creates and removes the temporary account that restores individual databases",
   },
+  {
+    apiVersion: "v1",
+    kinds: ["Node"],
+    verbs: ["list"],
+    why: "fails a restore whose volumes no single node can attach. Optional",
+  },
+  {
+    apiVersion: "v1",
+    kinds: ["PersistentVolume"],
+    verbs: ["get"],
+    why: "finds the nodes that can attach a restore's volumes. Optional",
+  },
 ];
 
 /** Returns whether the restore has started and is not concluded yet. */

@@ -35,7 +35,8 @@ import {
 import type { PodVolumes } from "../../core/cluster/pods/volumes";
 import type { ReconcileContext } from "../../core/run/context";
 import { planCloneJob, overrideClusterImage, type CloneJobPlan } from "../jobs/cloning";
-import { describeVolumeNodeConflict } from "./volumeNodeConflict";
+import { isPodSchedulable } from "../jobs/podBlockers";
+import { findVolumeNodeConflict } from "./volumeNodeConflict";
 
 /** `waitsFor` and `message` are for display only. */
 export type RestorePreparationState =
@@ -143,7 +144,9 @@ async function monitorJob(
     const replays = seen.progress?.phase === "replaying";
     return { is: "running", message: describeRestoreProgress(seen, location), replays };
   }
-  const conflict = describeVolumeNodeConflict(seen.why, input.store, context);
+  const conflict = pods.every(isPodSchedulable)
+    ? undefined
+    : await findVolumeNodeConflict(context, job, input.store);
   if (conflict !== undefined) return { is: "failed", why: conflict };
   await catchJobRejection(() => ensureJobDependencies(kube, job, input)); // A rejection is reported through the pod.
   await grantProgressReporting(kube, job, { input, pods });

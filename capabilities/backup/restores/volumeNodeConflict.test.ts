@@ -1,54 +1,29 @@
+import type { V1NodeSelector } from "@kubernetes/client-node";
 import { expect, test } from "vitest";
 import { describeVolumeNodeConflict } from "./volumeNodeConflict";
 
-const schedulerMessage = (reasons: string) =>
-  `pod back-1-x to start: 0/3 nodes are available: ${reasons}. preemption: 0/3 nodes.`;
-const NODE_AFFINITY_MISMATCH = "3 node(s) didn't match PersistentVolume's node affinity";
-const instances = [
-  { name: "shop-0", pod: { node: "node-1" } },
-  { name: "shop-1", pod: { node: "node-3" } },
-] as never;
+const nodes = Object.entries({ "node-1": "a", "node-2": "a", "node-3": "b" }).map(([name, zone]) => ({
+  apiVersion: "v1",
+  kind: "Node",
+  metadata: { name, labels: { host: name, zone } },
+}));
+const on = (key: string, value: string): V1NodeSelector => ({
+  nodeSelectorTerms: [{ matchExpressions: [{ key, operator: "In", values: [value] }] }],
+});
 
-test.each<[string, string, string | undefined, boolean]>([
-  [
-    "reports a conflict when no node has both volumes",
-    schedulerMessage(NODE_AFFINITY_MISMATCH),
-    "backups",
-    true,
-  ],
-  [
-    "reports a conflict when the only other node is a tainted control plane node",
-    schedulerMessage(
-      `1 node(s) had untolerated taint {node-role.kubernetes.io/control-plane: }, ${NODE_AFFINITY_MISMATCH}`,
-    ),
-    "backups",
-    true,
-  ],
-  [
-    "reports no conflict when the store is not bound to one node",
-    schedulerMessage(NODE_AFFINITY_MISMATCH),
-    undefined,
-    false,
-  ],
-  [
-    "reports no conflict when a node is only short of memory",
-    schedulerMessage(`1 Insufficient memory, ${NODE_AFFINITY_MISMATCH}`),
-    "backups",
-    false,
-  ],
-  [
-    "reports no conflict while the member's pod restarts",
-    schedulerMessage(`1 node(s) didn't match pod affinity rules, ${NODE_AFFINITY_MISMATCH}`),
-    "backups",
-    false,
-  ],
-  ["reports no conflict for an unrelated wait", "pod back-1-x to start", "backups", false],
-])("%s", (_, why, oneNode, expected) => {
-  const said = describeVolumeNodeConflict(
-    why,
-    { ...(oneNode !== undefined && { oneNode }) },
-    { observed: { instances } },
+test.each([
+  ["are on different nodes", true, on("host", "node-1"), on("host", "node-2")],
+  ["are in different zones", true, on("zone", "a"), on("zone", "b")],
+  ["are on the same node", false, on("host", "node-1"), on("host", "node-1")],
+  ["are in a zone and on a node of that zone", false, on("zone", "a"), on("host", "node-2")],
+  ["include one that any node can attach", false, undefined, on("host", "node-2")],
+  ["include a store whose node is absent", false, on("host", "node-4"), on("host", "node-2")],
+  ["include a data volume whose node is absent", false, on("host", "node-1"), on("host", "node-4")],
+])("volumes that %s conflict: %s", (_, expected, store, data) => {
+  const message = describeVolumeNodeConflict(
+    { claim: "backups", affinity: store },
+    { claim: "data", affinity: data },
+    nodes,
   );
-  expect(said !== undefined).toBe(expected);
-  if (expected) expect(said).toContain("(shop-0 on node-1, shop-1 on node-3), so no pod can mount both.");
+  expect(message !== undefined).toBe(expected);
 });

@@ -1,33 +1,51 @@
 /**
- * Detects, from the scheduler's message, that the store's volume and the data volumes are bound to different
- * nodes, so that no pod can ever mount both. Pure.
+ * Detects that the store's volume and a member's data volume are bound to different nodes, so that no pod can ever
+ * mount both. It compares the volumes' node affinities, because the scheduler's wording varies by release.
  */
-import type { ResolvedBackupStore } from "../jobs/stores";
+import type { V1NodeSelector } from "@kubernetes/client-node";
+import type { KubeObject } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/run/context";
+import { listNodes, readVolumeAffinity, unlessForbidden } from "../../core/run/preflight/scheduling";
+import { matchesNode } from "../../core/run/preflight/selectors";
+import type { Job } from "../jobs/jobs";
+import type { ResolvedBackupStore } from "../jobs/stores";
 
-/**
- * Scheduling failures that waiting cannot fix. Others may be transient, such as insufficient memory, or pod
- * affinity while the member's pod restarts.
- */
-const PERMANENT_FAILURE = /PersistentVolume's node affinity|control-plane|node affinity\/selector/;
+interface ClaimedVolume {
+  readonly claim: string;
+  readonly affinity?: V1NodeSelector | undefined;
+}
 
-/** Returns a failure message, or undefined if the pod may still be scheduled. */
+/** Returns a failure message, or undefined if the pod may still be scheduled or the nodes cannot be read. */
+export async function findVolumeNodeConflict(
+  context: Pick<ReconcileContext, "kube" | "namespace">,
+  job: Job,
+  { place }: ResolvedBackupStore,
+): Promise<string | undefined> {
+  const storeClaim = place.pvc?.claimName;
+  const dataClaim = job.spec?.template.spec?.volumes?.find(
+    ({ name }) => name === "data",
+  )?.persistentVolumeClaim;
+  if (storeClaim === undefined || dataClaim === undefined) return undefined;
+  const [store, data, nodes = []] = await Promise.all([
+    readVolumeAffinity(context, storeClaim),
+    readVolumeAffinity(context, dataClaim.claimName),
+    unlessForbidden(listNodes(context.kube)),
+  ]);
+  return describeVolumeNodeConflict(store, data, nodes);
+}
+
+/** A volume that no node can attach proves nothing, because its node may be about to return. Pure. */
 export function describeVolumeNodeConflict(
-  why: string,
-  { oneNode: claim }: Pick<ResolvedBackupStore, "oneNode">,
-  { observed }: Pick<ReconcileContext, "observed">,
+  store: ClaimedVolume,
+  data: ClaimedVolume,
+  nodes: readonly KubeObject[],
 ): string | undefined {
-  const [, reasons] = /nodes are available: (.*?)\.(?: |$)/.exec(why) ?? [];
-  if (claim === undefined || reasons === undefined || !reasons.includes("PersistentVolume's node affinity"))
-    return undefined;
-  // "1 Insufficient memory, 2 node(s) didn't match PersistentVolume's node affinity"
-  if (!reasons.split(/, (?=\d+ )/).every((one) => PERMANENT_FAILURE.test(one))) return undefined;
-  const nodes = (observed.instances ?? []).flatMap(({ name, pod }) =>
-    pod?.node === undefined ? [] : [`${name} on ${pod.node}`],
-  );
-  const where = nodes.length === 0 ? "" : ` (${nodes.join(", ")})`;
+  const storeNodes = nodes.filter((node) => matchesNode(store.affinity, node));
+  const dataNodes = nodes.filter((node) => matchesNode(data.affinity, node));
+  if (storeNodes.length === 0 || dataNodes.length === 0) return undefined;
+  if (storeNodes.some((node) => dataNodes.includes(node))) return undefined;
   return (
-    `The store's volume ${claim} is on a different node from the members' data volumes${where}, so no pod can mount both. ` +
+    `No node can attach both the store's volume ${store.claim} and the member's volume ${data.claim}. ` +
     "Copy the backup to a store that every node can reach, or restore it into a new cluster."
   );
 }

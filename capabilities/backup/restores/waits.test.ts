@@ -156,23 +156,36 @@ describe("a MySQLRestore", () => {
     ]);
   });
 
-  test("fails immediately when the store's volume is on a node without a member", async () => {
-    const disk = {
-      apiVersion: "v1",
-      kind: "PersistentVolumeClaim",
-      spec: { accessModes: ["ReadWriteOnce"] },
+  test("fails immediately when no node can attach both volumes, however the scheduler words it", async () => {
+    const bindClaim = (name: string, node: string): void => {
+      const nodeSelectorTerms = [{ matchFields: [{ key: "metadata.name", operator: "In", values: [node] }] }];
+      const objects = [
+        { kind: "Node", metadata: { name: node } },
+        {
+          kind: "PersistentVolume",
+          metadata: { name },
+          spec: { nodeAffinity: { required: { nodeSelectorTerms } } },
+        },
+        {
+          kind: "PersistentVolumeClaim",
+          metadata: { name, namespace: "retail" },
+          spec: { accessModes: ["ReadWriteOnce"], volumeName: name },
+        },
+      ];
+      for (const object of objects) w.kube.put({ apiVersion: "v1", ...object });
     };
-    w.kube.put({ ...disk, metadata: { name: "backups", namespace: "retail" } });
+    bindClaim("backups", "node-1");
     w.createRestore("back", { store: "disk" });
     await w.run();
     await w.run();
+    bindClaim(`data-${w.getRestore("back").status?.instance}-0`, "node-2");
     const message =
-      "0/3 nodes are available: 3 node(s) didn't match PersistentVolume's node affinity. preemption: 0/3";
+      "0/3 nodes are available: 1 node(s) had untolerated taint(s), 2 node(s) had volume node affinity conflict.";
     simulateKubernetes({ of: "Pod", reason: "x", message: "", status: noNode(message) });
     w.nowMs += 10_000;
     await w.run();
     expect(w.describeRestore("back")).toMatch(
-      /^Failed: Failed to prepare the restored data: The store's volume backups is on a different node from the members' data volumes.* The current data is unchanged\.$/,
+      /^Failed: Failed to prepare the restored data: No node can attach both the store's volume backups and the member's volume data-shop-\d-0\..* The current data is unchanged\.$/,
     );
   });
 });

@@ -89,7 +89,7 @@ function findRefusedResize(replacement: Replacement): Mismatch | undefined {
   };
 }
 
-async function readVolumeAffinity({ kube, namespace }: Reader, claim: string) {
+export async function readVolumeAffinity({ kube, namespace }: Reader, claim: string) {
   const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: claim };
   const stored = await kube.get<TypedKubeObject<V1PersistentVolumeClaim>>(claimRef);
   const name = stored?.spec?.volumeName;
@@ -99,7 +99,7 @@ async function readVolumeAffinity({ kube, namespace }: Reader, claim: string) {
   return { claim, affinity: volume?.spec?.nodeAffinity?.required };
 }
 
-const unlessForbidden = <T>(request: Promise<T>): Promise<T | undefined> =>
+export const unlessForbidden = <T>(request: Promise<T>): Promise<T | undefined> =>
   request.catch((error: unknown) => {
     if (!isForbiddenError(error)) throw error;
     return undefined;
