@@ -134,6 +134,40 @@ spec:
                   properties:
                     server: { type: string, minLength: 1, maxLength: 253, description: Host name or address. }
                     path: { type: string, minLength: 1, maxLength: 1024, x-kubernetes-validations: [{ rule: "self.startsWith('/')", messageExpression: "'spec.nfs.path: must begin with a slash; got ' + self + '. Use a value such as /exports/mysql.'" }], description: "Exported directory, as an absolute path." }
+                pod:
+                  type: object
+                  description: >-
+                    Settings of the Jobs that check the store and delete backups in the store's namespace. Each field
+                    defaults to that of the backup Jobs of a cluster that uses the store in this namespace.
+                  properties:
+                    imagePullSecrets:
+                      type: array
+                      maxItems: 16
+                      description: Secrets in the same namespace that hold registry credentials.
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        required: [name]
+                        properties:
+                          name: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: Name of the Secret. }
+                    nodeSelector:
+                      type: object
+                      maxProperties: 64
+                      description: Labels a node must have.
+                      additionalProperties: { type: string, maxLength: 63 }
+                    tolerations:
+                      type: array
+                      maxItems: 64
+                      description: Taints of nodes that the pods tolerate.
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        properties:
+                          key: { type: string, maxLength: 317, description: "Key of the taint. If unset, all keys match." }
+                          operator: { type: string, enum: [Exists, Equal], description: "Equal or Exists. Exists matches any value." }
+                          value: { type: string, maxLength: 63, description: Value of the taint. }
+                          effect: { type: string, enum: [NoSchedule, PreferNoSchedule, NoExecute], description: "Effect of the taint. If unset, all effects match." }
+                          tolerationSeconds: { type: integer, format: int64, description: How long NoExecute is tolerated. }
                 allowedNamespaces:
                   type: array
                   maxItems: 256

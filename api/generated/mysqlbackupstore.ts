@@ -68,6 +68,34 @@ export interface MySQLBackupStoreSpecNfs {
   readonly path: string;
 }
 
+export interface MySQLBackupStoreSpecPodImagePullSecretsItem {
+  /** Name of the Secret. */
+  readonly name: string;
+}
+
+export interface MySQLBackupStoreSpecPodTolerationsItem {
+  /** Key of the taint. If unset, all keys match. */
+  readonly key?: string;
+  /** Equal or Exists. Exists matches any value. */
+  readonly operator?: "Exists" | "Equal";
+  /** Value of the taint. */
+  readonly value?: string;
+  /** Effect of the taint. If unset, all effects match. */
+  readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
+  /** How long NoExecute is tolerated. */
+  readonly tolerationSeconds?: number;
+}
+
+/** Settings of the Jobs that check the store and delete backups in the store's namespace. Each field defaults to that of the backup Jobs of a cluster that uses the store in this namespace. */
+export interface MySQLBackupStoreSpecPod {
+  /** Secrets in the same namespace that hold registry credentials. */
+  readonly imagePullSecrets?: readonly MySQLBackupStoreSpecPodImagePullSecretsItem[];
+  /** Labels a node must have. */
+  readonly nodeSelector?: Readonly<Record<string, string>>;
+  /** Taints of nodes that the pods tolerate. */
+  readonly tolerations?: readonly MySQLBackupStoreSpecPodTolerationsItem[];
+}
+
 /** Location of the store and the namespaces that may use it. Set exactly one of s3, gcs, azure, pvc and nfs. */
 export interface MySQLBackupStoreSpec {
   /** Name of the Secret with the credentials. If unset, the workload identity of serviceAccountName is used. */
@@ -86,6 +114,8 @@ export interface MySQLBackupStoreSpec {
   readonly pvc?: MySQLBackupStoreSpecPvc;
   /** An NFS server. */
   readonly nfs?: MySQLBackupStoreSpecNfs;
+  /** Settings of the Jobs that check the store and delete backups in the store's namespace. Each field defaults to that of the backup Jobs of a cluster that uses the store in this namespace. */
+  readonly pod?: MySQLBackupStoreSpecPod;
   /** Other namespaces whose clusters may use this store, or ["*"] for all. The store's credentials are copied there for the backup Jobs, so anyone who can read Secrets in those namespaces can read the entire store. A pvc store cannot be shared. */
   readonly allowedNamespaces?: readonly string[];
 }

@@ -2,7 +2,7 @@
 import type { MySQLClusterSpec } from "./mysqlcluster";
 import type { MySQLBackupStoreSpec } from "./mysqlbackupstore";
 
-export type StoreLocationSpec = Omit<MySQLBackupStoreSpec, "allowedNamespaces">;
+export type StoreLocationSpec = Omit<MySQLBackupStoreSpec, "allowedNamespaces" | "pod">;
 
 /** An entry of spec.backup.stores: an inline location or a reference to a MySQLBackupStore. */
 export type ClusterStoreEntry = NonNullable<NonNullable<MySQLClusterSpec["backup"]>["stores"]>[number];

@@ -22,7 +22,6 @@ import type { DefaultedCluster } from "../core/cluster/cluster";
 import {
   buildPodTemplate,
   buildLostNodeTolerations,
-  inheritMemberPodOptions,
   type ThirdPartyContainerDefinition,
 } from "../core/cluster/pods/pod";
 import { resolveContainerResources } from "../core/cluster/pods/resources";
@@ -119,7 +118,7 @@ export function buildExporterDeployment(
   const { cluster, wanted } = input;
   const { name: clusterName, namespace } = cluster.metadata;
   const labels = buildClusterLabels(clusterName, EXPORTER_COMPONENT);
-  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster);
+  const { tolerations = [] } = cluster.spec.pod;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -141,7 +140,7 @@ export function buildExporterDeployment(
         metadata: { labels, annotations: buildPodAnnotations(input) },
         recipe: {
           cluster,
-          options: { ...options, tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+          options: { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
           account: { automountServiceAccountToken: false },
           graceSeconds: GRACE_SECONDS,
           container: {

@@ -16,7 +16,6 @@ import {
   type BackupJobInput,
   type Job,
 } from "../backup/jobs/jobs";
-import { buildBackupPodOptions } from "../backup/jobs/placement";
 import type { DefaultedCluster } from "../core/cluster/cluster";
 import { buildSecretVolume, mountReadOnly } from "../core/cluster/pods/volumes";
 import type { ControllerSettings } from "../core/cluster/settings";
@@ -78,7 +77,6 @@ export function buildSchemaCheckJob(
     cluster: overrideClusterImage(cluster, target.image),
     settings,
     resources: BACKUP_JOB_RESOURCES,
-    ...buildBackupPodOptions(cluster),
     data: { name: "scratch", emptyDir: {} },
     dataPath: POD_PATHS.data,
     secrets: [mountReadOnly(login, BACKUP_POD_PATHS.login)],

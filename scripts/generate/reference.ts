@@ -17,7 +17,7 @@ export interface SharedStructure {
 }
 
 const SHARED_STRUCTURES: readonly SharedStructure[] = [
-  { title: "Pod settings", source: "MySQLCluster.spec.witness.pod", usedAt: /\.pod$/ },
+  { title: "Pod settings", source: "MySQLCluster.spec.witness.pod", usedAt: /^MySQLCluster\..*\.pod$/ },
   { title: "Resources", source: "MySQLCluster.spec.proxy.resources", usedAt: /\.resources$/ },
   {
     title: "Service settings",

@@ -206,7 +206,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "proxy.maxConnections": ["capabilities/network/proxy/haproxy/config.ts", "maxConnections"],
   "proxy.service": ["capabilities/network/services/services.ts", "spec.proxy?.service"],
   "proxy.resources": ["capabilities/network/proxy/kind.ts", "DEFAULT_RESOURCES, resources"],
-  "proxy.pod": ["capabilities/network/proxy/deployment.ts", "inheritMemberPodOptions(cluster, pod)"],
+  "proxy.pod": ["capabilities/network/proxy/deployment.ts", "...pod, ...scheduling"],
   "monitoring.enabled": ["capabilities/monitoring/reconcile.ts", "wanted.enabled"],
   "monitoring.exporter.enabled": ["capabilities/monitoring/deployment.ts", "exporter?.enabled"],
   "monitoring.exporter.collectors": ["capabilities/monitoring/exporter.ts", "collectors"],

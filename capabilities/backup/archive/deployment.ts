@@ -8,11 +8,7 @@ import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import {
-  buildPodTemplate,
-  buildLostNodeTolerations,
-  inheritMemberPodOptions,
-} from "../../core/cluster/pods/pod";
+import { buildPodTemplate, buildLostNodeTolerations } from "../../core/cluster/pods/pod";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import {
   getJobServiceAccountName,
@@ -113,7 +109,7 @@ export function buildArchiverDeployment(
   const program = buildArchiverCommand(input);
   const secrets = [...mountReplicationCredentials(c), ...mountBackupEncryptionKey(cluster)];
   const { labels, annotations } = buildBackupPodMetadata(program);
-  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster);
+  const { tolerations = [] } = cluster.spec.pod;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -134,7 +130,7 @@ export function buildArchiverDeployment(
         metadata: { labels, annotations: { ...annotations, ...SAFE_TO_EVICT } },
         recipe: {
           cluster,
-          options: { ...options, tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+          options: { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
           account: { serviceAccountName: getJobServiceAccountName(program) },
           graceSeconds: GRACE_SECONDS,
           container: buildStoreOnlyContainer(program, {

@@ -21,7 +21,7 @@ import { withCurrentProxy } from "../../../api/kinds/storeLocation";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 import type { BackupHistoryCache } from "./historyCache";
 import { buildFailedBackupStatus } from "./status";
-import { buildBackupDeletionJobInput, readClusterStores } from "./removal";
+import { buildBackupDeletionJobInput, readTrustingCluster } from "./removal";
 
 type Backup = MySQLBackup & KubeObject;
 
@@ -116,11 +116,12 @@ export class LostSnapshotDetector {
     const { kube } = this.ports;
     const { apiVersion, kind, metadata, status } = backup;
     const namespace = getClusterNamespace(backup);
-    const store = withCurrentProxy(getRecordedBackupStore(backup), await readClusterStores(kube, backup));
+    const cluster = await readTrustingCluster(kube, backup);
+    const store = withCurrentProxy(getRecordedBackupStore(backup), cluster?.spec.backup?.stores);
     const place = await resolveBackupStore(kube, store, namespace);
     if (status?.path === undefined || "waitsFor" in place || namespace !== metadata.namespace) return;
     const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
     const input = buildBackupDeletionJobInput(backup, place, status.path);
-    await ensureJob(kube, buildStoreOnlyJob({ ...input, owner }, this.settings), input);
+    await ensureJob(kube, buildStoreOnlyJob({ ...input, owner }, this.settings, cluster), input);
   }
 }

@@ -206,7 +206,7 @@ async function deletePartialData(
     store: place,
     deadlineSeconds: CLEANUP_JOB_DEADLINE_SECONDS,
   };
-  await ensureJob(kube, buildStoreOnlyJob(input, settings), input).catch((error: unknown) =>
+  await ensureJob(kube, buildStoreOnlyJob(input, settings, cluster), input).catch((error: unknown) =>
     log?.warn(
       { backup: backup.metadata.name, error: getErrorMessage(error) },
       "failed to create the cleanup Job; the partial backup remains in the store",

@@ -11,7 +11,8 @@ import { isBaseMissing, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
-import { withCurrentProxy, type ClusterStoreEntry } from "../../../api/kinds/storeLocation";
+import { withCurrentProxy } from "../../../api/kinds/storeLocation";
+import { toDefaultedCluster, type DefaultedCluster } from "../../core/cluster/cluster";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { isNamespaceTerminatingError } from "../../../lib/kube/errors";
 import { recordKubeEvents } from "../../../lib/kube/events";
@@ -81,16 +82,15 @@ export function buildBackupDeletionJobInput(
   };
 }
 
-/** Returns no stores if the backup's cluster is gone or does not trust the backup's namespace. */
-export async function readClusterStores(
+/** Returns undefined if the backup's cluster is gone or does not trust the backup's namespace. */
+export async function readTrustingCluster(
   kube: ObjectControllerDependencies["kube"],
   backup: Backup,
-): Promise<readonly ClusterStoreEntry[]> {
+): Promise<DefaultedCluster | undefined> {
   const namespace = getClusterNamespace(backup);
   const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace, name: backup.spec.cluster };
   const found = await kube.get<MySQLCluster>(ref);
-  if (!found || !allowsNamespace(found, backup.metadata.namespace)) return [];
-  return found.spec.backup?.stores ?? [];
+  return found && allowsNamespace(found, backup.metadata.namespace) ? toDefaultedCluster(found) : undefined;
 }
 
 class BackupRemoval {
@@ -171,7 +171,8 @@ class BackupRemoval {
     const { location = path, retryAt = "" } = backup.status ?? {};
     const waitMs = Date.parse(retryAt) - this.now.getTime();
     if (waitMs > 0) return { requeueAfterMs: waitMs };
-    const place = await this.findTrustedStore(backup);
+    const cluster = await readTrustingCluster(kube, backup);
+    const place = await this.findTrustedStore(backup, cluster);
     if (!place) {
       await this.emitEvent(
         backup,
@@ -182,7 +183,7 @@ class BackupRemoval {
     }
     const input = buildBackupDeletionJobInput(backup, place, path);
     const job = await readJob(kube, input);
-    if (!job) return this.createJob(backup, input);
+    if (!job) return this.createJob(backup, input, cluster);
     const { seen } = await observeJob<Exclude<StoreDeleteResult, { error: string }>>(kube, job, {
       at: input,
       now: this.now,
@@ -207,10 +208,14 @@ class BackupRemoval {
     return this.emitEvent(backup, "Refused", message);
   }
 
-  private async createJob(backup: Backup, input: Omit<BackupJobInput, "owner">): Promise<ReconcileResult> {
+  private async createJob(
+    backup: Backup,
+    input: Omit<BackupJobInput, "owner">,
+    cluster: DefaultedCluster | undefined,
+  ): Promise<ReconcileResult> {
     const { apiVersion, kind, metadata } = backup;
     const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
-    const made = buildStoreOnlyJob({ ...input, owner }, this.settings);
+    const made = buildStoreOnlyJob({ ...input, owner }, this.settings, cluster);
     const isHome = metadata.namespace === input.namespace;
     // Kubernetes treats an owner in another namespace as deleted and would collect the Job. Its TTL removes
     // it instead.
@@ -254,14 +259,17 @@ class BackupRemoval {
    * namespace, where its author can use them anyway. For a cluster in another namespace, the store comes from
    * the cluster's spec, and only a path that this backup created is deleted.
    */
-  private async findTrustedStore(backup: Backup): Promise<ResolvedBackupStore | undefined> {
+  private async findTrustedStore(
+    backup: Backup,
+    cluster: DefaultedCluster | undefined,
+  ): Promise<ResolvedBackupStore | undefined> {
     const { kube } = this.ports;
     const namespace = getClusterNamespace(backup);
     const store = getRecordedBackupStore(backup);
     const isHome = namespace === backup.metadata.namespace;
     const isOwn = backup.status?.path?.endsWith(`-${backup.metadata.uid?.slice(0, 8) ?? ""}`) === true;
     if (!isHome && !isOwn) return undefined;
-    const stores = await readClusterStores(kube, backup);
+    const stores = cluster?.spec.backup?.stores ?? [];
     const named = isHome ? withCurrentProxy(store, stores) : stores.find(({ name }) => name === store.name);
     const place = named && (await resolveBackupStore(kube, named, namespace));
     return place && !("waitsFor" in place) ? place : undefined;

@@ -26,7 +26,6 @@ import {
   type BackupJobInput,
 } from "../jobs/jobs";
 import { scaleJobCpuLimit } from "../jobs/resources";
-import { buildBackupPodOptions } from "../jobs/placement";
 import { ensureJob, describeJobRejection } from "../jobs/launch";
 import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
 import { findClusterBackupStore } from "../jobs/restoreSource";
@@ -271,7 +270,6 @@ async function verifySnapshot(
       cluster: withImageOfInstance(context, instance),
       settings,
       resources: BACKUP_JOB_RESOURCES,
-      ...buildBackupPodOptions(cluster),
       data: await buildEphemeralSnapshotVolume(kube, snapshot, {
         name: "scratch",
         storageClass: storageClassName,
@@ -405,7 +403,6 @@ function buildCopyJob(
     settings,
     resources:
       input.command === "dump" ? scaleJobCpuLimit(BACKUP_JOB_RESOURCES, cluster) : BACKUP_JOB_RESOURCES,
-    ...buildBackupPodOptions(cluster),
     data: buildScratchVolume(cluster, instance && excludeLogsFromDiskUsage(instance), storageClass),
     dataPath: BACKUP_POD_PATHS.scratch,
     secrets: [...mountReplicationCredentials(name), ...mountBackupEncryptionKey(cluster)],

@@ -12,9 +12,12 @@ import {
   type MySQLBackupStore,
   type MySQLBackupStoreStatus,
 } from "../../../api/kinds/mysqlbackupstore";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
 import { formatQuantity } from "../../../api/kinds/quantity";
 import { formatStoreUrl } from "../../../api/kinds/storeLocation";
 import { formatCount } from "../../../lib/formatCount";
+import { toDefaultedCluster, type DefaultedCluster } from "../../core/cluster/cluster";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
@@ -28,7 +31,7 @@ import type { ReconcileResult } from "../../core/run/queue";
 import { buildJobName, buildStoreOnlyJob, type BackupJobInput } from "../jobs/jobs";
 import { ensureJob, describeJobRejection, readJob, removeJob } from "../jobs/launch";
 import { observeJob } from "../jobs/observe";
-import { buildStoreConfig, addStoreNodeConstraint } from "../jobs/stores";
+import { buildStoreConfig, addStoreNodeConstraint, resolveStoreObject } from "../jobs/stores";
 import type { BackupJobState } from "../jobs/jobState";
 
 type Store = MySQLBackupStore & KubeObject;
@@ -69,9 +72,9 @@ async function checkStore(
   store: Store,
   now: Date,
 ): Promise<ReconcileResult | undefined> {
-  const { metadata, spec, apiVersion, kind } = store;
-  const { allowedNamespaces: _allowed, ...place } = spec;
-  const config: StoreJobConfig = { store: buildStoreConfig(place) };
+  const { metadata, apiVersion, kind } = store;
+  const resolved = resolveStoreObject(store, metadata.namespace);
+  const config: StoreJobConfig = { store: buildStoreConfig(resolved.place) };
   const input: BackupJobInput = {
     // Each generation of the spec gets its own Job.
     name: `${buildJobName(metadata)}-${metadata.generation ?? 1}`,
@@ -81,7 +84,7 @@ async function checkStore(
     command: "list",
     config,
     deadlineSeconds: DEADLINE_SECONDS,
-    store: await addStoreNodeConstraint(kube, { place }, metadata.namespace),
+    store: await addStoreNodeConstraint(kube, resolved, metadata.namespace),
   };
   const seen = await runCheckJob({ kube, settings, now }, input);
   const status = buildBackupStoreStatus(store, seen, now);
@@ -104,14 +107,34 @@ async function runCheckJob(
   input: BackupJobInput,
 ): Promise<BackupJobState<StoreUsage>> {
   try {
-    const job =
-      (await readJob(kube, input)) ?? (await ensureJob(kube, buildStoreOnlyJob(input, settings), input));
+    let job = await readJob(kube, input);
+    if (!job) {
+      const cluster = await findClusterUsingStore(kube, input.namespace, input.owner.name);
+      job = await ensureJob(kube, buildStoreOnlyJob(input, settings, cluster), input);
+    }
     return (await observeJob<StoreUsage>(kube, job, { at: input, now })).seen;
   } catch (error) {
     const why = describeJobRejection(error);
     if (why === undefined) throw error;
     return { is: "waiting", why, isHindered: true };
   }
+}
+
+/** Considers only the store's own namespace, because pull secrets and ServiceAccounts belong to a namespace. */
+async function findClusterUsingStore(
+  kube: ObjectControllerDependencies["kube"],
+  namespace: string,
+  name: string,
+): Promise<DefaultedCluster | undefined> {
+  const clusters = await kube.list<MySQLCluster>({
+    apiVersion: API_VERSION,
+    kind: "MySQLCluster",
+    namespace,
+  });
+  const found = clusters.find(({ spec }) =>
+    spec.backup?.stores?.some(({ ref }) => ref?.name === name && (ref.namespace ?? namespace) === namespace),
+  );
+  return found && toDefaultedCluster(found);
 }
 
 /** The previous counts remain in the status until a check replaces them. Pure. */

@@ -174,7 +174,7 @@ async function startJob(
     settings,
     // The volume's node must also have capacity for the instance.
     resources: withDefaultResourceLimits(buildMysqlResources(cluster)),
-    ...(affinity && { affinity }),
+    asMember: { affinity },
     data: filling.isTrial
       ? { name: TRIAL_VOLUME, emptyDir: {} }
       : { name: "data", persistentVolumeClaim: { claimName: claim.name } },

@@ -1,14 +1,12 @@
 /** Builds the Jobs that create, restore, delete and count backups. Pure. */
 import type { V1Affinity, V1EnvVar, V1Job, V1ResourceRequirements, V1Volume } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../../api/kinds/labels";
-import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_ENV, POD_PATHS, REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import {
   buildPodTemplate,
-  inheritMemberPodOptions,
   buildDownwardApiEnvVar,
   type BundleContainerDefinition,
   type PodDefinition,
@@ -26,6 +24,7 @@ import type { ControllerSettings } from "../../core/cluster/settings";
 import type { TypedKubeObject, KubeObject, OwnerReference } from "../../../lib/kube/objects";
 import { buildStoreVolumes, type ResolvedBackupStore } from "./stores";
 import { buildJobKeyringSettings } from "./encryption";
+import { buildBackupPodOptions, type JobPlacement } from "./placement";
 import { applyConfiguredMemoryLimit } from "./resources";
 import { addStoreVolumeAffinity, buildStoreClaimLabel } from "./sameNode";
 
@@ -111,14 +110,27 @@ export function buildJobName({ name, uid = "" }: { readonly name: string; readon
   return `${readable}-${uid.slice(0, 8)}`;
 }
 
-/** Builds a Job that accesses only the store. */
-export function buildStoreOnlyJob(input: BackupJobInput, settings: ControllerSettings): Job {
-  const { serviceAccountName } = input.store.place;
+/**
+ * Builds a Job that accesses only the store. It runs like the backups of `cluster`, which is undefined if no
+ * cluster uses the store any more. The store's own pod settings take precedence.
+ */
+export function buildStoreOnlyJob(
+  input: BackupJobInput,
+  settings: ControllerSettings,
+  cluster: DefaultedCluster | undefined,
+): Job {
+  const { affinity, pod = {} }: JobPlacement = cluster ? buildBackupPodOptions(cluster) : {};
+  // Containers and hooks that were written for a backup may need MySQL's programs or a backup's data.
+  const { initContainers: _first, sidecars: _beside, lifecycle: _hooks, ...inherited } = pod;
+  const serviceAccountName = input.store.place.serviceAccountName ?? pod.serviceAccountName;
+  const container = buildStoreOnlyContainer(input);
   return buildJob(input, settings, {
-    ...addStoreVolumeAffinity(input.store),
+    cluster,
+    ...addStoreVolumeAffinity(input.store, affinity, cluster),
+    options: { ...inherited, ...input.store.pod },
     // Workload identity uses a separate token.
     account: { serviceAccountName, automountServiceAccountToken: false },
-    container: buildStoreOnlyContainer(input),
+    container: { ...container, env: [...container.env, ...((pod.env ?? []) as V1EnvVar[])] },
   });
 }
 
@@ -150,10 +162,11 @@ export interface MysqldJobOptions {
   readonly cluster: DefaultedCluster;
   readonly settings: ControllerSettings;
   readonly resources: V1ResourceRequirements;
-  /** Applies in addition to the placement rules for all of the cluster's pods. */
-  readonly affinity?: V1Affinity;
-  /** Pod settings. Omitted fields default to spec.pod. */
-  readonly pod?: BackupJobPodSpec;
+  /**
+   * Set if the Job writes to a member's volume. It must then run where that member can and as the same user, so
+   * spec.backup.job.pod does not apply.
+   */
+  readonly asMember?: Pick<JobPlacement, "affinity">;
   /** The volume that receives the data. */
   readonly data: V1Volume;
   readonly dataPath: string;
@@ -161,13 +174,10 @@ export interface MysqldJobOptions {
   readonly secrets: readonly PodVolumes[];
 }
 
-export type BackupJobPodSpec = NonNullable<
-  NonNullable<NonNullable<MySQLClusterSpec["backup"]>["job"]>["pod"]
->;
-
 /** Builds a Job that runs its own mysqld, with the cluster's image and node selection. */
 export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions): Job {
-  const { cluster, settings, resources, affinity, pod, data, dataPath } = engine;
+  const { cluster, settings, resources, asMember, data, dataPath } = engine;
+  const { affinity, pod }: JobPlacement = asMember ?? buildBackupPodOptions(cluster);
   const keyring = buildJobKeyringSettings(cluster);
   const inputWithKeyring = { ...input, config: { ...input.config, ...keyring.config } };
   const programContainer = buildBaseContainer(input, applyConfiguredMemoryLimit(resources, cluster));
@@ -176,7 +186,7 @@ export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions):
     ...(graceSeconds !== undefined && { graceSeconds }),
     cluster,
     ...addStoreVolumeAffinity(input.store, affinity, cluster),
-    options: inheritMemberPodOptions(cluster, pod),
+    options: pod ?? {},
     // The store's ServiceAccount takes precedence because it carries the workload identity.
     account: {
       serviceAccountName:

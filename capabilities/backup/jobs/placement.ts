@@ -1,8 +1,19 @@
 /** Applies `spec.backup.job.pod` to the placement of backup pods. Pure. */
 import type { V1Affinity, V1PodAffinityTerm } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import type { MysqldJobOptions, BackupJobPodSpec } from "./jobs";
+
+export type BackupJobPodSpec = NonNullable<
+  NonNullable<NonNullable<MySQLClusterSpec["backup"]>["job"]>["pod"]
+>;
+
+export interface JobPlacement {
+  /** Applies in addition to the affinity of the store's volume. */
+  readonly affinity?: V1Affinity | undefined;
+  /** Omitted fields default to spec.pod. */
+  readonly pod?: BackupJobPodSpec;
+}
 
 /**
  * Keeps backup pods away from instances, whose disks and CPUs serve clients. This is opt-in, because a backup
@@ -33,7 +44,7 @@ function buildAntiAffinity(
 }
 
 /** Returns no options if `spec.backup.job.pod` is unset. */
-export function buildBackupPodOptions(cluster: DefaultedCluster): Pick<MysqldJobOptions, "pod" | "affinity"> {
+export function buildBackupPodOptions(cluster: DefaultedCluster): JobPlacement {
   const pod = cluster.spec.backup?.job?.pod;
   if (pod === undefined) return {};
   const podAntiAffinity = buildAntiAffinity(cluster, pod);

@@ -60,7 +60,7 @@ test.each([
 ])("%s", (_, store, expected) => {
   const owner = { apiVersion: "v1", kind: "Owner", name: "owner", uid: "1" };
   const input = { name: "job", namespace: "retail", labels: {}, config: {}, owner, deadlineSeconds: 1 };
-  const job = buildStoreOnlyJob({ ...input, command: "list", store }, SAMPLE_CONTROLLER_SETTINGS);
+  const job = buildStoreOnlyJob({ ...input, command: "list", store }, SAMPLE_CONTROLLER_SETTINGS, undefined);
   const { annotations = {} } = job.spec?.template.metadata ?? {};
   expect(annotations["cluster-autoscaler.kubernetes.io/safe-to-evict"]).toBe(expected);
   expect(annotations["karpenter.sh/do-not-disrupt"]).toBe("true");

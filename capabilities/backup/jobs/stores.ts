@@ -32,6 +32,8 @@ export interface ResolvedBackupStore {
   readonly home?: string;
   /** The name of the store's claim, if only one node can mount it at a time. */
   readonly oneNode?: string;
+  /** The pod settings of a MySQLBackupStore. They apply only in its own namespace, where its Secrets are. */
+  readonly pod?: MySQLBackupStore["spec"]["pod"];
 }
 
 type StoreLookup = ResolvedBackupStore | { readonly waitsFor: string };
@@ -84,8 +86,18 @@ export async function resolveStoreReference(
   if (!found) return { waitsFor: `${what}, which does not exist` };
   if (findAccessDenial({ metadata: { namespace } }, "useStore", found))
     return { waitsFor: `${what} to allow namespace ${namespace} in spec.allowedNamespaces` };
-  const { allowedNamespaces: _allowed, ...own } = found.spec;
-  return { place: own, ...(home !== namespace && { home }) };
+  return resolveStoreObject(found, namespace);
+}
+
+/** `namespace` is that of the pod that uses the store. */
+export function resolveStoreObject(
+  { metadata, spec }: MySQLBackupStore,
+  namespace: string,
+): ResolvedBackupStore {
+  const { allowedNamespaces: _allowed, pod, ...place } = spec;
+  return metadata.namespace === namespace
+    ? { place, ...(pod && { pod }) }
+    : { place, home: metadata.namespace };
 }
 
 /** Builds the store configuration that backup.js reads. */

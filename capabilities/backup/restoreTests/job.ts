@@ -27,7 +27,6 @@ import {
 } from "../jobs/jobs";
 import { ensureJob, grantProgressReporting, readJob } from "../jobs/launch";
 import { observeJob } from "../jobs/observe";
-import { buildBackupPodOptions } from "../jobs/placement";
 import { describeJobProgress } from "../jobs/progress";
 import { scaleJobLimits } from "../jobs/resources";
 import { buildRestoreJobConfig, catchJobRejection, getRestoreJobOwner } from "../jobs/restoreJob";
@@ -129,7 +128,6 @@ async function createJob(context: RestoreTestContext): Promise<RestoreTestObserv
     cluster: overrideClusterImage(cluster, cluster.status?.image),
     settings,
     resources: scaleJobLimits(RESTORE_JOB_RESOURCES, cluster),
-    ...buildBackupPodOptions(cluster),
     data: await buildTemporaryVolume(context, backup, source),
     dataPath: BACKUP_POD_PATHS.scratch,
     secrets: mountBackupEncryptionKey(cluster),

@@ -5,6 +5,7 @@
 import type { V1Affinity } from "@kubernetes/client-node";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { INSTANCES_GROUP } from "../../../api/kinds/members";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
@@ -32,6 +33,7 @@ import {
   type RestoreSourceLookup,
   type ResolvedRestoreSource,
 } from "../jobs/restoreSource";
+import { resolveClusterForMember } from "../../core/cluster/cluster";
 import type { PodVolumes } from "../../core/cluster/pods/volumes";
 import type { ReconcileContext } from "../../core/run/context";
 import { planCloneJob, overrideClusterImage, type CloneJobPlan } from "../jobs/cloning";
@@ -195,12 +197,13 @@ async function createJobOnMemberVolume(
     store: source.place,
     deadlineSeconds: RESTORE_JOB_DEADLINE_SECONDS,
   };
+  const member = resolveClusterForMember(cluster, { name: instance, group: INSTANCES_GROUP });
   const job = buildMysqldJob(input, {
-    cluster: overrideClusterImage(cluster, cloning?.image),
+    cluster: overrideClusterImage(member, cloning?.image),
     settings,
     // Only a replay can use more than the defaults.
     resources: restore.spec.to ? scaleJobLimits(RESTORE_JOB_RESOURCES, cluster) : RESTORE_JOB_RESOURCES,
-    affinity: buildInstanceAffinity(name, instance),
+    asMember: { affinity: buildInstanceAffinity(name, instance) },
     data: { name: "data", persistentVolumeClaim: { claimName: resourceNames.dataVolume(instance) } },
     dataPath: POD_PATHS.data,
     secrets: cloning?.secrets ?? [

@@ -18,11 +18,7 @@ import { BACKUP_POD_PATHS, mountBackupEncryptionKey, buildBackupPodMetadata } fr
 import { buildStoreConfig, buildStoreVolumes, type ResolvedBackupStore } from "../../backup/jobs/stores";
 import { addStoreVolumeAffinity } from "../../backup/jobs/sameNode";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import {
-  buildPodTemplate,
-  buildLostNodeTolerations,
-  inheritMemberPodOptions,
-} from "../../core/cluster/pods/pod";
+import { buildPodTemplate, buildLostNodeTolerations } from "../../core/cluster/pods/pod";
 import {
   buildAnnotationVolumeItem,
   mountReadOnly,
@@ -123,7 +119,7 @@ export function buildReplicationLinkDeployment(
   const labels = buildClusterLabels(clusterName, LINK_COMPONENT_LABEL);
   const { store = { place: {} } } = source;
   const config = { ...source.config, ...LISTENER_CONFIG };
-  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster);
+  const { tolerations = [] } = cluster.spec.pod;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -149,7 +145,7 @@ export function buildReplicationLinkDeployment(
         }),
         recipe: {
           cluster,
-          options: { ...options, tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+          options: { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
           account: {
             serviceAccountName: store.place.serviceAccountName,
             automountServiceAccountToken: false,

@@ -19,7 +19,6 @@ import { isStopRequested, type DefaultedCluster } from "../../core/cluster/clust
 import {
   buildPodTemplate,
   buildLostNodeTolerations,
-  inheritMemberPodOptions,
   type BundleContainerDefinition,
   type UserPodOptions,
 } from "../../core/cluster/pods/pod";
@@ -63,7 +62,7 @@ export function buildProxySidecarConfig(input: ProxyDeploymentInput): ProxySidec
 export function buildProxyDeployment(input: ProxyDeploymentInput, settings: ControllerSettings): Deployment {
   const { cluster, proxy } = input;
   const { pod = {} } = proxy;
-  const { tolerations = [] } = inheritMemberPodOptions(cluster, pod);
+  const tolerations = pod.tolerations ?? cluster.spec.pod.tolerations ?? [];
   const { metadata, spec } = buildProxyWorkloadFields(input, settings, {
     tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
     topologySpreadConstraints:
@@ -125,7 +124,7 @@ export function buildProxyWorkloadFields(
         recipe: {
           cluster,
           ...buildAffinity(clusterName, pod),
-          options: { ...inheritMemberPodOptions(cluster, pod), ...scheduling },
+          options: { ...pod, ...scheduling },
           account: {
             automountServiceAccountToken: false,
             ...(pod.serviceAccountName !== undefined && { serviceAccountName: pod.serviceAccountName }),

@@ -75,7 +75,8 @@ export function buildToolboxPod({ cluster, secret, image }: ToolboxPodOptions, n
         { name: "home", emptyDir: {} },
         { name: "login", secret: { secretName: secret } },
       ],
-
+      imagePullSecrets: cluster.spec.imagePullSecrets?.map((one) => ({ ...one })),
+      tolerations: cluster.spec.pod?.tolerations?.map((one) => ({ ...one })),
       restartPolicy: "Never",
       activeDeadlineSeconds: MAX_LIFETIME_HOURS * 3_600,
       terminationGracePeriodSeconds: 1,

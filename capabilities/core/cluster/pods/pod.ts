@@ -32,9 +32,10 @@ export type UserPodOptions = Partial<
     | "topologySpreadConstraints"
   >
 > &
+  Pick<DefaultedCluster["spec"], "imagePullSecrets"> &
   UserPodAdditions;
 
-/** An auxiliary pod inherits the members' scheduling and security settings, unless it overrides them. */
+/** Every pod inherits the members' scheduling and security settings, unless it overrides them. */
 export function inheritMemberPodOptions(
   { spec }: DefaultedCluster,
   overrides: UserPodOptions = {},
@@ -90,9 +91,10 @@ export interface PodDefinition {
   readonly hasServiceLinks?: true;
   readonly graceSeconds: number;
   readonly account?: Pick<V1PodSpec, "serviceAccountName" | "automountServiceAccountToken">;
-  /** The cluster whose images and pull settings apply, if the pod belongs to one. */
-  readonly cluster?: DefaultedCluster;
+  /** The cluster whose images, pull secrets, placement and security settings apply, if there is one. */
+  readonly cluster?: DefaultedCluster | undefined;
   readonly affinity?: V1Affinity;
+  /** Each field replaces the one that is inherited from the cluster. */
   readonly options?: UserPodOptions;
   readonly container: BundleContainerDefinition | ThirdPartyContainerDefinition;
   /** Additional containers. */
@@ -107,13 +109,14 @@ export interface PodTemplateInput {
 }
 
 export function buildPodTemplate({ settings, metadata, recipe }: PodTemplateInput): V1PodTemplateSpec {
-  const { labels, annotations, ...options } = recipe.options ?? {};
+  const { cluster, options: own = {} } = recipe;
+  const { labels, annotations, ...options } = cluster ? inheritMemberPodOptions(cluster, own) : own;
   return {
     metadata: {
       labels: { ...labels, ...metadata.labels },
       annotations: { ...annotations, ...metadata.annotations },
     },
-    spec: applyUserPodAdditions(buildPodSpec(recipe, settings), options),
+    spec: applyUserPodAdditions(buildPodSpec({ ...recipe, cluster, options }, settings), options),
   };
 }
 
@@ -124,6 +127,7 @@ export function buildPodTemplate({ settings, metadata, recipe }: PodTemplateInpu
 function buildPodSpec(recipe: PodDefinition, settings: PodTemplateInput["settings"]): V1PodSpec {
   const { account, affinity, cluster, graceSeconds, hasServiceLinks, options = {} } = recipe;
   const { nodeSelector, tolerations, priorityClassName, schedulerName, topologySpreadConstraints } = options;
+  const pullSecrets = options.imagePullSecrets ?? cluster?.spec.imagePullSecrets;
   const fields: Readonly<Record<keyof PodDefinition, object | undefined>> = {
     runsOnce: { restartPolicy: "Never" },
     hasServiceLinks: undefined,
@@ -133,7 +137,7 @@ function buildPodSpec(recipe: PodDefinition, settings: PodTemplateInput["setting
       terminationGracePeriodSeconds: graceSeconds,
     },
     account,
-    cluster: { imagePullSecrets: cluster?.spec.imagePullSecrets?.map(({ name }) => ({ name })) },
+    cluster: { imagePullSecrets: pullSecrets?.map(({ name }) => ({ name })) },
     affinity: { affinity },
     options: { nodeSelector, tolerations, priorityClassName, schedulerName, topologySpreadConstraints },
     container: buildContainersAndVolumes(recipe, settings),
