@@ -40,7 +40,7 @@ function expectClusterSettings(
   nodeSelector: object = { pool },
 ): void {
   expect(pod?.imagePullSecrets).toEqual(SPEC.imagePullSecrets);
-  expect(pod?.nodeSelector ?? {}).toEqual(nodeSelector);
+  expect(pod?.nodeSelector).toEqual({ "kubernetes.io/os": "linux", ...nodeSelector });
   expect(pod?.tolerations).toContainEqual({ key: pool, operator: "Exists" });
   expect(pod?.securityContext).toMatchObject({ runAsUser: 1_234, runAsNonRoot: true });
 }
@@ -76,6 +76,7 @@ describe("long-running pods", () => {
   test("the toolbox has the cluster's pull secrets and tolerations", () =>
     expect(buildToolboxPod({ cluster, secret: "login", image: undefined }, 0).spec).toMatchObject({
       imagePullSecrets: SPEC.imagePullSecrets,
+      nodeSelector: { "kubernetes.io/os": "linux" },
       tolerations: SPEC.pod.tolerations,
     }));
 

@@ -189,3 +189,6 @@ export function buildClusterLabels(cluster: string, component: string): Record<s
     [LABEL.cluster]: cluster,
   };
 }
+
+/** Keeps a pod off Windows nodes, which need not be tainted. */
+export const LINUX_NODE_SELECTOR = { "kubernetes.io/os": "linux" } as const;

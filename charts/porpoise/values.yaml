@@ -37,7 +37,7 @@ admission:
     limits: { cpu: "2", memory: 512Mi }
   # The chart creates a ResourceQuota for this class, because GKE requires one. Set to "" for no PriorityClass.
   priorityClassName: system-cluster-critical
-  nodeSelector: {}
+  nodeSelector: { kubernetes.io/os: linux }
   # Added to the default tolerations, which evict a pod from an unreachable node after 10 s.
   tolerations: []
 
@@ -47,7 +47,7 @@ controller:
     requests: { cpu: 50m, memory: 192Mi }
     limits: { cpu: "2", memory: 2Gi }
   priorityClassName: system-cluster-critical
-  nodeSelector: {}
+  nodeSelector: { kubernetes.io/os: linux }
   tolerations: []
 
 logLevel: info

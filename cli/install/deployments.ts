@@ -1,6 +1,7 @@
 /**
  * Corrects the two Deployments that `pepr build` writes. For the reasons, see docs/design/pepr.md, Manifests.
  */
+import { LINUX_NODE_SELECTOR } from "../../api/kinds/labels";
 import { buildImageEnvironment, COMPONENT_IMAGES } from "../../api/mysql/images";
 import type { ProgramBundle } from "../../api/wire/packages";
 import {
@@ -92,6 +93,7 @@ export function buildOperatorDeployment(
     ...template.spec,
     serviceAccountName: manifest.metadata.name,
     priorityClassName: OPERATOR_PRIORITY_CLASS,
+    nodeSelector: LINUX_NODE_SELECTOR,
     tolerations: TOLERATIONS,
     ...(!isWatcher && { topologySpreadConstraints: buildSpreadConstraints(template.metadata.labels) }),
     ...(program.installer && { initContainers: [program.installer] }),

@@ -178,6 +178,8 @@ spec:
               - configMap:
                   name: porpoise-backup-9779a1b8258f0b3d
       priorityClassName: system-cluster-critical
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -383,6 +385,8 @@ spec:
             sources:
               - configMap:
                   name: porpoise-module-7b0ca9a8cb8547ec
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists

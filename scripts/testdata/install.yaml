@@ -509,6 +509,8 @@ spec:
         - name: tmp
           emptyDir: {}
       priorityClassName: system-cluster-critical
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -642,6 +644,8 @@ spec:
             secretName: pepr-porpoise-tls
         - name: tmp
           emptyDir: {}
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists

@@ -73,6 +73,8 @@ spec:
         prometheus.io/port: '9104'
         prometheus.io/path: /metrics
     spec:
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists

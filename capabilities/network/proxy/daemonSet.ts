@@ -12,7 +12,7 @@ export function buildProxyDaemonSet(
   const { pod = {} } = proxy;
   const { metadata, spec } = buildProxyWorkloadFields(input, settings, {
     // The proxies belong on the clients' nodes, so the members' node selector is not inherited.
-    nodeSelector: { "kubernetes.io/os": "linux", ...pod.nodeSelector },
+    nodeSelector: pod.nodeSelector,
     tolerations: pod.tolerations ?? cluster.spec.pod.tolerations,
   });
   return {

@@ -12,7 +12,7 @@ import { sampleVariants } from "../../../test/kit/variants";
 const buildNode = (name: string, memory = "24Gi") => ({
   apiVersion: "v1",
   kind: "Node",
-  metadata: { name, labels: { "kubernetes.io/hostname": name } },
+  metadata: { name, labels: { "kubernetes.io/hostname": name, "kubernetes.io/os": "linux" } },
   status: { allocatable: { cpu: "8", memory, "ephemeral-storage": "100Gi" } },
 });
 
@@ -587,11 +587,11 @@ test("the archiver keeps its pod until a node matches the new selector", async (
   shop.kube.put({ ...shop.pod(), spec: { ...getTemplateSpec(), nodeName: "a" } } as Pod);
   shop.applySpec({ ...base, pod: { nodeSelector: { [HOST]: "b" } } });
   await shop.run();
-  expect(getTemplateSpec()?.nodeSelector).toBeUndefined();
+  expect(getTemplateSpec()?.nodeSelector).not.toHaveProperty([HOST]);
   expect(shop.condition("Stalled").message).toContain("pod.nodeSelector");
   shop.kube.put(buildNode("b"));
   await shop.run();
-  expect(getTemplateSpec()?.nodeSelector).toEqual({ [HOST]: "b" });
+  expect(getTemplateSpec()?.nodeSelector).toMatchObject({ [HOST]: "b" });
 });
 
 test("an archiver that only a webhook has changed needs no replacement", async () => {

@@ -1,5 +1,6 @@
 /** Builds the pod for the `toolbox` command. */
 import type { V1Container } from "@kubernetes/client-node";
+import { LINUX_NODE_SELECTOR } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { buildClusterOwnerReference, type Pod } from "../../../lib/kube/objects";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -76,6 +77,7 @@ export function buildToolboxPod({ cluster, secret, image }: ToolboxPodOptions, n
         { name: "login", secret: { secretName: secret } },
       ],
       imagePullSecrets: cluster.spec.imagePullSecrets?.map((one) => ({ ...one })),
+      nodeSelector: LINUX_NODE_SELECTOR,
       tolerations: cluster.spec.pod?.tolerations?.map((one) => ({ ...one })),
       restartPolicy: "Never",
       activeDeadlineSeconds: MAX_LIFETIME_HOURS * 3_600,

@@ -41,6 +41,8 @@ spec:
         porpoise.dev/job: '{"store":{"kind":"directory","path":"/store"},"key":"/etc/porpoise/key/key","clusterId":"5e0c0000-0000-4000-8000-000000000001","source":{"host":"shop-primary.retail.svc","port":3306},"members":[{"host":"shop-instances.retail.svc","port":3306}],"account":"/etc/porpoise/account","tls":"/etc/porpoise/agent-tls","scratch":"/scratch","intervalMs":10000,"keepMs":2592000000}'
         cluster-autoscaler.kubernetes.io/safe-to-evict: 'true'
     spec:
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists

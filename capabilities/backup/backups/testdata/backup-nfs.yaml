@@ -48,6 +48,7 @@ spec:
           type: RuntimeDefault
       terminationGracePeriodSeconds: 10
       nodeSelector:
+        kubernetes.io/os: linux
         pool: batch
       tolerations:
         - key: batch

@@ -45,6 +45,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       terminationGracePeriodSeconds: 10
+      nodeSelector:
+        kubernetes.io/os: linux
       serviceAccountName: nightly-00000001
       initContainers:
         - name: porpoise

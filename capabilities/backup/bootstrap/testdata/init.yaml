@@ -46,6 +46,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       terminationGracePeriodSeconds: 10
+      nodeSelector:
+        kubernetes.io/os: linux
       serviceAccountName: shop-init-4b0c1a5e
       initContainers:
         - name: porpoise

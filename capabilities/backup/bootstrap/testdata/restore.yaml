@@ -28,6 +28,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       terminationGracePeriodSeconds: 10
+      nodeSelector:
+        kubernetes.io/os: linux
       serviceAccountName: shop-restore-4b0c1a5e
       initContainers:
         - name: porpoise

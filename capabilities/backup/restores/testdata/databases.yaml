@@ -54,6 +54,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       terminationGracePeriodSeconds: 10
+      nodeSelector:
+        kubernetes.io/os: linux
       serviceAccountName: back-00000001
       initContainers:
         - name: porpoise

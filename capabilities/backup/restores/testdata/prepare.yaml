@@ -49,6 +49,8 @@ spec:
                   porpoise.dev/cluster: shop
                   porpoise.dev/instance: shop-1
               topologyKey: kubernetes.io/hostname
+      nodeSelector:
+        kubernetes.io/os: linux
       serviceAccountName: back-00000001
       initContainers:
         - name: porpoise

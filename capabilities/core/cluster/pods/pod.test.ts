@@ -75,8 +75,8 @@ test.each<Case>([
   {
     what: "omits settings that the user did not specify",
     recipe: { options: { priorityClassName: "high", nodeSelector: undefined }, container },
-    pod: { priorityClassName: "high" },
-    absent: ["nodeSelector", "tolerations"],
+    pod: { priorityClassName: "high", nodeSelector: { "kubernetes.io/os": "linux" } },
+    absent: ["tolerations"],
   },
   {
     what: "never restarts a pod that runs to completion",
@@ -166,6 +166,7 @@ describe("a third-party container", () => {
       securityContext: POD_SECURITY_CONTEXT,
       terminationGracePeriodSeconds: 10,
       imagePullSecrets: [{ name: "registry" }],
+      nodeSelector: { "kubernetes.io/os": "linux" },
       containers: [
         {
           name: "proxy",

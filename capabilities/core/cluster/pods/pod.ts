@@ -10,6 +10,7 @@ import type {
   V1PodTemplateSpec,
   V1ResourceRequirements,
 } from "@kubernetes/client-node";
+import { LINUX_NODE_SELECTOR } from "../../../../api/kinds/labels";
 import { resolveComponentImage, type ImageComponent } from "../../../../api/mysql/images";
 import type { KubeObject } from "../../../../lib/kube/objects";
 import type { DefaultedCluster } from "../cluster";
@@ -126,7 +127,8 @@ export function buildPodTemplate({ settings, metadata, recipe }: PodTemplateInpu
  */
 function buildPodSpec(recipe: PodDefinition, settings: PodTemplateInput["settings"]): V1PodSpec {
   const { account, affinity, cluster, graceSeconds, hasServiceLinks, options = {} } = recipe;
-  const { nodeSelector, tolerations, priorityClassName, schedulerName, topologySpreadConstraints } = options;
+  const { tolerations, priorityClassName, schedulerName, topologySpreadConstraints } = options;
+  const nodeSelector = { ...LINUX_NODE_SELECTOR, ...options.nodeSelector };
   const pullSecrets = options.imagePullSecrets ?? cluster?.spec.imagePullSecrets;
   const fields: Readonly<Record<keyof PodDefinition, object | undefined>> = {
     runsOnce: { restartPolicy: "Never" },

@@ -39,6 +39,8 @@ spec:
       annotations:
         porpoise.dev/job: '{"listen":{"port":3306},"primary":{"host":"shop-primary.retail.svc","port":3306},"serverTls":"/etc/porpoise/tls","control":{"source":{"host":"shop-primary.retail.svc","port":3306},"account":"/etc/porpoise/account","tls":"/etc/porpoise/account"},"internalUsers":["porpoise","porpoise_repl"],"waitsForCommits":true}'
     spec:
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists

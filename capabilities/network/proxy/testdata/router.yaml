@@ -166,6 +166,8 @@ spec:
         prometheus.io/port: '8405'
         prometheus.io/path: /metrics
     spec:
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists

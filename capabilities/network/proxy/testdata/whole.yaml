@@ -114,6 +114,8 @@ spec:
                   porpoise.dev/cluster: shop
                   app.kubernetes.io/component: proxy
               topologyKey: kubernetes.io/hostname
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists

@@ -68,6 +68,8 @@ spec:
                     - key: porpoise.dev/pool
                       operator: DoesNotExist
                 topologyKey: kubernetes.io/hostname
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:

@@ -71,6 +71,7 @@ spec:
                     operator: DoesNotExist
               topologyKey: topology.kubernetes.io/zone
       nodeSelector:
+        kubernetes.io/os: linux
         disk: nvme
       tolerations:
         - key: db

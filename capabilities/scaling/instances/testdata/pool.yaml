@@ -69,6 +69,8 @@ spec:
                     app.kubernetes.io/component: instance
                     porpoise.dev/pool: reports
                 topologyKey: kubernetes.io/hostname
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:

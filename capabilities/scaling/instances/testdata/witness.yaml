@@ -68,6 +68,7 @@ spec:
                     operator: DoesNotExist
               topologyKey: kubernetes.io/hostname
       nodeSelector:
+        kubernetes.io/os: linux
         zone: c
       priorityClassName: high
       initContainers:
