@@ -8,13 +8,15 @@ import { listDeclaredMembers } from "../api/kinds/members";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
 import { API_VERSION } from "../api/kinds/names";
 import { buildArchiverDeployment } from "../capabilities/backup/archive/deployment";
+import { buildStoreOnlyJob } from "../capabilities/backup/jobs/jobs";
+import { readControllerSettings } from "../capabilities/core/cluster/settings";
 import { buildReplicationLinkDeployment } from "../capabilities/failover/sites/linkResources";
 import { buildExporterDeployment } from "../capabilities/monitoring/deployment";
 import { buildBinlogGatewayDeployment } from "../capabilities/network/binlog/deployment";
 import { buildProxyDaemonSet } from "../capabilities/network/proxy/daemonSet";
 import { buildProxyDeployment } from "../capabilities/network/proxy/deployment";
 import { haproxyKind } from "../capabilities/network/proxy/haproxy/pod";
-import { buildMemberPodTemplate } from "../capabilities/scaling/instances/pod";
+import { buildMemberPodTemplate, computePodRevision } from "../capabilities/scaling/instances/pod";
 import { buildToolboxPod } from "../cli/plugin/toolbox/pod";
 import type { KubeObject } from "../lib/kube/objects";
 import { SUCCESSFUL_BACKUP_RESULT } from "./kit/controller/backupHarness";
@@ -32,7 +34,7 @@ const SPEC = {
   pod: { ...placeOn("mysql"), securityContext: { runAsUser: 1_234 } },
   backup: { stores: [STORE], job: { pod: JOB_POD } },
 } satisfies MySQLClusterSpec;
-const settings = SAMPLE_CONTROLLER_SETTINGS;
+const settings = { ...SAMPLE_CONTROLLER_SETTINGS, setsSelinuxLevel: true };
 
 function expectClusterSettings(
   pod: V1PodSpec | undefined,
@@ -208,5 +210,67 @@ describe("Jobs", () => {
     putStore(w, { pod: storePod, allowedNamespaces: ["retail"] }, "platform");
     await deleteBackup(w, { name: "main", ref: { name: "shared", namespace: "platform" } });
     expect(findPod(w, "delete")).not.toHaveProperty("imagePullSecrets");
+  });
+});
+
+describe("the SELinux level", () => {
+  /** The level of the namespace "retail". Pods of every release must agree on it. */
+  const DERIVED = { level: "s0:c211,c436,c818" };
+  const OWN = { level: "s0:c1,c2,c3" };
+
+  /** Returns the options of a member, of a Job of its cluster and of a Job without a cluster. */
+  function listOptions(spec: MySQLClusterSpec, scc: string | undefined, namespace = "retail") {
+    const actual = readControllerSettings({ PORPOISE_IMAGE: "ours", PORPOISE_OPENSHIFT_SCC: scc });
+    const cluster = buildSampleCluster(spec, { namespace });
+    const member = listDeclaredMembers(cluster)[0];
+    const owner = { apiVersion: "v1", kind: "Owner", name: "owner", uid: "1" };
+    const job = {
+      name: "job",
+      namespace,
+      labels: {},
+      config: {},
+      owner,
+      deadlineSeconds: 1,
+      store: { place: {} },
+    };
+    return [
+      buildMemberPodTemplate({ cluster, member, options: {}, settings: actual }),
+      ...[cluster, undefined].map(
+        (one) => buildStoreOnlyJob({ ...job, command: "list" }, actual, one).spec?.template,
+      ),
+    ].map((template) => template?.spec?.securityContext?.seLinuxOptions);
+  }
+
+  test("is the same for all pods of a namespace, and differs in another", () => {
+    expect(listOptions({}, "")).toEqual([DERIVED, DERIVED, DERIVED]);
+    expect(listOptions({}, "", "other")).not.toContainEqual(DERIVED);
+  });
+
+  test.each([
+    ["on OpenShift", "nonroot-v2"],
+    ["if the platform is unknown", undefined],
+  ])("is not set %s", (_, scc) => expect(listOptions({}, scc)).toEqual([undefined, undefined, undefined]));
+
+  test.each(["securityContext", "containerSecurityContext"])(
+    "of spec.pod.%s also applies to a Job with its own security context",
+    (field) => {
+      const backup = { job: { pod: { securityContext: { runAsUser: 1_234 } } } };
+      expect(listOptions({ pod: { [field]: { seLinuxOptions: OWN } }, backup }, "")).toEqual([
+        OWN,
+        OWN,
+        DERIVED,
+      ]);
+    },
+  );
+
+  test("can be disabled with empty options", () => {
+    expect(listOptions({ pod: { securityContext: { seLinuxOptions: {} } } }, "")).toEqual([{}, {}, DERIVED]);
+  });
+
+  test("does not change a member's revision, so it restarts no pod", () => {
+    const cluster = buildSampleCluster();
+    expect(computePodRevision({ cluster, settings })).toBe(
+      computePodRevision({ cluster, settings: SAMPLE_CONTROLLER_SETTINGS }),
+    );
   });
 });

@@ -43,6 +43,12 @@ const TOLERATIONS = ["not-ready", "unreachable"].map((taint) => ({
   tolerationSeconds: NODE_LOSS_TOLERATION_SECONDS,
 }));
 
+/** Tells the controller whether it runs on OpenShift, without a setting or a permission (ADR 0091). */
+const OPENSHIFT_SCC_VARIABLE = {
+  name: "PORPOISE_OPENSHIFT_SCC",
+  valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: "metadata.annotations['openshift.io/scc']" } },
+};
+
 interface Container {
   readonly name: string;
   readonly image?: string;
@@ -189,6 +195,7 @@ function buildContainer(
       // The Porpoise image sets this variable, but a standard Node.js image does not.
       ...(program.installer ? [{ name: "NODE_ENV", value: "production" }] : []),
       ...buildEnvironment(options),
+      ...(isWatcher ? [OPENSHIFT_SCC_VARIABLE] : []),
     ],
     // The process starts in a second or two, whereas Pepr's probes wait ten. This probe avoids /readyz, so
     // that the pod can wait out an API server outage.

@@ -92,6 +92,11 @@ spec:
               value: '1000000'
             - name: PEPR_MAX_CACHE_MISS_WINDOWS
               value: '10'
+            - name: PORPOISE_OPENSHIFT_SCC
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['openshift.io/scc']
           image: docker.io/library/node:24-slim
           imagePullPolicy: IfNotPresent
           livenessProbe:

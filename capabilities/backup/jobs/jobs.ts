@@ -248,6 +248,7 @@ function buildJob(
       ttlSecondsAfterFinished: FINISHED_JOB_TTL_SECONDS,
       template: buildPodTemplate({
         settings,
+        namespace,
         metadata: {
           labels: own.labels,
           annotations: {

@@ -19,6 +19,8 @@ export interface ControllerSettings {
   readonly clusterDomain: string;
   /** No MySQL image repository is configured, so existing clusters keep theirs (run/pinnedRepository.ts). */
   readonly keepsEngine?: boolean;
+  /** The platform is known not to be OpenShift, which assigns SELinux levels itself and rejects any other. */
+  readonly setsSelinuxLevel?: boolean;
   /** Porpoise's code packages. Present only if the installation has no Porpoise image. */
   readonly packages?: readonly ProgramBundle[];
 }
@@ -32,6 +34,8 @@ export function readControllerSettings(
     images,
     clusterDomain: environment["PORPOISE_CLUSTER_DOMAIN"] ?? "cluster.local",
     keepsEngine: environment[COMPONENT_IMAGES.engine.variable] === undefined,
+    // Kubernetes sets this from an annotation that OpenShift adds to the controller's pod. It is empty elsewhere.
+    setsSelinuxLevel: environment["PORPOISE_OPENSHIFT_SCC"] === "",
     ...(images.porpoise === "" && { packages: readPackages() }),
   };
 }

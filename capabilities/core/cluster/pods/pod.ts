@@ -17,7 +17,7 @@ import type { DefaultedCluster } from "../cluster";
 import type { ControllerSettings } from "../settings";
 import { applyUserPodAdditions, type UserPodAdditions } from "./additions";
 import { planBundleDelivery, type BundleInvocation } from "./bundleDelivery";
-import { CONTAINER_SECURITY_CONTEXT, POD_SECURITY_CONTEXT } from "./security";
+import { CONTAINER_SECURITY_CONTEXT, deriveSelinuxLevel, POD_SECURITY_CONTEXT } from "./security";
 import type { PodVolumes } from "./volumes";
 
 /** The pod settings that a user can specify. */
@@ -103,22 +103,48 @@ export interface PodDefinition {
 }
 
 export interface PodTemplateInput {
-  readonly settings: Pick<ControllerSettings, "images" | "packages">;
+  readonly settings: Pick<ControllerSettings, "images" | "packages" | "setsSelinuxLevel">;
+  /** Defaults to the namespace of the pod's cluster. */
+  readonly namespace?: string;
   /** Porpoise's labels and annotations, which override the user's. */
   readonly metadata: Pick<KubeObject["metadata"], "labels" | "annotations">;
   readonly recipe: PodDefinition;
 }
 
-export function buildPodTemplate({ settings, metadata, recipe }: PodTemplateInput): V1PodTemplateSpec {
+export function buildPodTemplate(input: PodTemplateInput): V1PodTemplateSpec {
+  const { settings, metadata, recipe } = input;
   const { cluster, options: own = {} } = recipe;
   const { labels, annotations, ...options } = cluster ? inheritMemberPodOptions(cluster, own) : own;
+  const seLinuxOptions = selectSelinuxOptions(input);
+  const securityContext = {
+    ...(seLinuxOptions !== undefined && { seLinuxOptions }),
+    ...options.securityContext,
+  };
   return {
     metadata: {
       labels: { ...labels, ...metadata.labels },
       annotations: { ...annotations, ...metadata.annotations },
     },
-    spec: applyUserPodAdditions(buildPodSpec({ ...recipe, cluster, options }, settings), options),
+    spec: applyUserPodAdditions(buildPodSpec({ ...recipe, cluster, options }, settings), {
+      ...options,
+      securityContext,
+    }),
   };
+}
+
+/**
+ * A pod relabels each volume that it mounts, which locks out any pod with another level. The members' own options
+ * therefore apply even to a pod that overrides their security context.
+ */
+function selectSelinuxOptions({
+  settings,
+  recipe: { cluster },
+  namespace = cluster?.metadata.namespace,
+}: PodTemplateInput): unknown {
+  const { containerSecurityContext, securityContext } = cluster?.spec.pod ?? {};
+  const chosen = containerSecurityContext?.["seLinuxOptions"] ?? securityContext?.["seLinuxOptions"];
+  const isDerived = settings.setsSelinuxLevel === true && namespace !== undefined;
+  return chosen ?? (isDerived ? { level: deriveSelinuxLevel(namespace) } : undefined);
 }
 
 /**
