@@ -58,7 +58,7 @@ function createAgentMysqld(readOnlyMs = 100, relaxed = false) {
     paths: {
       socket: at("mysqld"),
       supervisorSocket: at("supervisor"),
-      datadir: "",
+      datadir: at("mysql"),
       run: directory,
       discarded: "",
       userConfig: "",
