@@ -205,6 +205,8 @@ spec:
             status:
               type: object
               description: Observed state of the backup. Read-only.
+              # Flux and Helm (kstatus) treat an object without a status as healthy.
+              default: { observedGeneration: -1 }
               properties:
                 phase: { type: string, enum: [Pending, Running, Verifying, Succeeded, Failed], description: "Current phase. The conditions give details." }
                 observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }

@@ -483,6 +483,8 @@ spec:
             status:
               type: object
               description: Observed state of the operation. Read-only.
+              # Flux and Helm (kstatus) treat an object without a status as healthy.
+              default: { observedGeneration: -1 }
               properties:
                 phase:
                   {

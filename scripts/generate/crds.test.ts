@@ -78,6 +78,10 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
     expect(crd.spec.versions[0]?.subresources?.status).toEqual({});
   });
 
+  test("has a default status that kstatus reads as not yet reconciled", () => {
+    expect(getNestedSchema(getCrdSchema(crd), "status").default).toEqual({ observedGeneration: -1 });
+  });
+
   test("describes every field with a sentence", () => {
     const bare = fields.filter(
       ([at, { description = "" }]) => !/(\[\]|\{\})$/.test(at) && !/^\S.*\.$/s.test(description.trim()),

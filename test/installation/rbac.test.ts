@@ -373,7 +373,7 @@ describe("a controller that watches one namespace", () => {
       metadata: { annotations?: object; finalizers?: string[] };
       status?: object;
     };
-    expect(found.status).toBeUndefined();
+    expect(found.status).toEqual({ observedGeneration: -1 });
     expect(found.metadata.finalizers).toBeUndefined();
     const events = filterByAccount(api.audit(), "pepr-porpoise-watcher");
     expect(events.filter(({ objectRef }) => objectRef?.namespace === "outside")).toEqual([]);

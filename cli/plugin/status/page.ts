@@ -86,7 +86,7 @@ type Row = readonly [label: string, value: string];
 function buildSummaryRows(facts: ClusterWithRelatedResources, paint: TextColouriser): Row[] {
   const { cluster, nowMs } = facts;
   const { metadata, status = {} } = cluster;
-  const ifReported = (line: string): string | undefined => (cluster.status ? line : undefined);
+  const ifReported = (line: string): string | undefined => (status.phase ? line : undefined);
   const rows: readonly (readonly [string, string | undefined])[] = [
     ["Cluster", `${metadata.namespace}/${metadata.name}`],
     ["Status", formatPhase(cluster, paint)],

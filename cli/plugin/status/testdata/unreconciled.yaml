@@ -3,6 +3,7 @@ cluster:
   kind: MySQLCluster
   metadata: { name: shop, namespace: retail }
   spec: {}
+  status: { observedGeneration: -1 }
 operations: { all: [] }
 restores: { all: [] }
 backups: { all: [] }
