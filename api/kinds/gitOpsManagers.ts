@@ -47,6 +47,22 @@ export function mapFieldsToGitOpsTools({ metadata }: Owned): ReadonlyMap<string,
   );
 }
 
+/** Returns managedFields in which `manager` owns no part of `spec.<field>`, or undefined if that is already so. */
+export function withoutSpecFieldOwner(
+  { metadata }: Owned,
+  field: string,
+  manager: string,
+): Managed["managedFields"] {
+  const { managedFields = [] } = metadata as Managed;
+  const next = managedFields.map((entry) => {
+    const { "f:spec": spec = {}, ...others } = entry.fieldsV1 ?? {};
+    const { [`f:${field}`]: owned, ...rest } = spec;
+    if (entry.manager !== manager || owned === undefined) return entry;
+    return { ...entry, fieldsV1: Object.keys(rest).length > 0 ? { ...others, "f:spec": rest } : others };
+  });
+  return next.some((entry, at) => entry !== managedFields[at]) ? next : undefined;
+}
+
 /** The "." key and list items (k:, v:) are not fields. A list counts as one field. */
 function listLeafFields(fields: Fields, at: string): string[] {
   const inner = Object.entries(fields).filter(([key]) => key.startsWith("f:"));

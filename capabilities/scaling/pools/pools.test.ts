@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { MYSQLREADPOOL_KIND } from "../../../api/kinds/mysqlreadpool";
 import { API_VERSION } from "../../../api/kinds/names";
+import { toObjectRef } from "../../../lib/kube/objects";
 import {
   ClusterTestHarness,
   createFakeControllerDependencies,
@@ -41,11 +42,13 @@ const readPool = (played: ClusterTestHarness, name = "shop-eu") =>
 
 test("applies the size of a MySQLReadPool to its pool and reports the status", async () => {
   const { played, book, woken } = await createClusterWithPool();
+  // The harness stores defaults, but the API server does not.
+  await played.kube.patch(toObjectRef(played.cluster()), { spec: { readReplicas: [{ name: "eu" }] } });
   played.kube.put(buildReadPool(3));
   book.update(buildReadPool(3));
   expect(woken).toEqual(["retail/shop"]);
   await played.run();
-  expect(poolOf(played)).toMatchObject({ name: "eu", instances: 3 });
+  expect(poolOf(played)).toEqual({ name: "eu", instances: 3 });
   await played.run();
   expect(played.listStatefulSetNames()).toContain("shop-eu-2");
   expect(readPool(played)?.status).toMatchObject({
@@ -87,4 +90,15 @@ test("uses the older of two MySQLReadPools for one pool, and reports the conflic
   expect(readPool(played, "other")?.status?.conditions?.[0]?.message).toBe(
     "MySQLReadPool shop-eu already sets the size of pool eu. Delete one of the two.",
   );
+});
+
+test("gives up its ownership of the pools, even after the MySQLReadPool has been deleted", async () => {
+  const { played } = await createClusterWithPool();
+  const pools = { "f:readReplicas": { 'k:{"name":"eu"}': { "f:instances": {}, "f:delay": {} } } };
+  const flux = { manager: "kustomize-controller", fieldsV1: { "f:spec": pools } };
+  const porpoise = (spec: object) => ({ manager: "porpoise", fieldsV1: { "f:spec": spec } });
+  const managedFields = [flux, porpoise({ ...pools, "f:stopped": {} })];
+  await played.kube.patch(toObjectRef(played.cluster()), { metadata: { managedFields } });
+  await played.run();
+  expect(played.cluster().metadata).toHaveProperty("managedFields", [flux, porpoise({ "f:stopped": {} })]);
 });
