@@ -76,7 +76,11 @@ export function createDeletionHandler({
     respond(
       request,
       await runAdmissionReview(() =>
-        review(request.Raw as unknown as PorpoiseResource, createReaderWithDeadline(admissionLookups.source)),
+        review(
+          request.Raw as unknown as PorpoiseResource,
+          createReaderWithDeadline(admissionLookups.source),
+          request.Request.userInfo.username,
+        ),
       ),
     );
 }

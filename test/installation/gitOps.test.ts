@@ -96,3 +96,14 @@ test("a pool that a MySQLReadPool scales can be edited and removed", async () =>
   await apply("scaled", { cluster: "shop", pool: "reports", instances: 2 }, "MySQLReadPool");
   await expectPoolToBeEditable("scaled");
 });
+
+test("a protected cluster is deleted with its namespace", async () => {
+  await startOperator();
+  await apply("protected", { deletion: { protect: true } });
+  const isReconciled = async () => (await readCluster("protected"))?.status?.phase !== undefined;
+  await waitUntil("the cluster to be reconciled", isReconciled, TIMEOUT_MS);
+  await expect(kube.delete(getRef("protected"))).rejects.toThrow("deletion protection");
+  const namespace = { apiVersion: "v1", kind: "Namespace", name: "protected" };
+  await kube.delete(namespace);
+  await waitUntil("the namespace to end", async () => (await kube.get(namespace)) === undefined, TIMEOUT_MS);
+});

@@ -52,6 +52,8 @@ export interface AdmissionHandlers {
   readonly reviewDeletion: (
     object: PorpoiseResource,
     reader: AdmissionReader,
+    /** The user name that the API server authenticated. */
+    user?: string,
   ) => Promise<readonly ValidationProblem[]>;
 }
 

@@ -15,6 +15,9 @@ import {
 } from "./protectedAnnotations";
 import { reviewClusterChange } from "./validate";
 
+/** Deletes the pods and volumes of a terminating namespace regardless, so nothing is left to protect. */
+const NAMESPACE_CONTROLLER = "system:serviceaccount:kube-system:namespace-controller";
+
 export const clusterAdmission: AdmissionHandlers = {
   guardsMetadata: true,
   defaults: ({ metadata }, { previous }) => (previous ? {} : buildClusterMetadataDefaults(metadata)),
@@ -35,7 +38,8 @@ export const clusterAdmission: AdmissionHandlers = {
       ...problems,
     ];
   },
-  reviewDeletion: async (object, reader) => {
+  reviewDeletion: async (object, reader, user) => {
+    if (user === NAMESPACE_CONTROLLER) return [];
     const cluster = object as MySQLCluster;
     const namespaces = listAllowedNamespaces(cluster);
     const { found } = await listResourcesForCluster("MySQLBackup", cluster.metadata, { namespaces, reader });

@@ -93,3 +93,14 @@ test("still describes the volumes when backups cannot be listed", async () => {
     "plan: delete: 3 instances; volumes are kept",
   ]);
 });
+
+test.each([
+  ["system:serviceaccount:kube-system:namespace-controller", 0],
+  ["system:serviceaccount:kube-system:generic-garbage-collector", 1],
+  ["system:serviceaccount:retail:namespace-controller", 1],
+])("answers the deletion of a protected cluster by %s with %d errors", async (user, errors) => {
+  const cluster = buildRetailCluster({ deletion: { protect: true } });
+  expect(await clusterAdmission.reviewDeletion(cluster, createFakeReader(cluster), user)).toHaveLength(
+    errors,
+  );
+});

@@ -1,6 +1,7 @@
 /** Tests a protected cluster that was deleted while the webhook was down. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { KubeError } from "../../../lib/kube/port";
 import { buildSampleMemberStatus, buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { tearDownCluster } from "./teardown";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
@@ -67,11 +68,26 @@ describe("a protected cluster that was deleted", () => {
     expect(listRefusedEvents()).toEqual([{ type: "Warning", count: 1, message: BLOCKED_MESSAGE }]);
   });
 
-  test("causes no API calls while idle", async () => {
+  test("causes no writes while idle", async () => {
     await reconcileTimes(2);
     world.kube.calls.length = 0;
     await world.run();
     expect(world.kube.calls).toEqual([]);
+  });
+
+  test.each([false, true])("is deleted with its namespace (paused: %s)", async (paused) => {
+    world.applySpec({ ...PROTECTED, paused });
+    const why = "unable to create new content in namespace retail because it is being terminated";
+    world.kube.dryRunCreate = () => Promise.reject(new KubeError(403, "create", why));
+    world.kube.all("Pod").forEach(({ metadata }) => world.kube.objects.delete(`Pod retail/${metadata.name}`));
+    await reconcileTimes(3);
+    expect(world.kube.all("MySQLCluster")).toEqual([]);
+  });
+
+  test("stays protected if the API server fails to say whether its namespace is being deleted", async () => {
+    world.kube.dryRunCreate = () => Promise.reject(new KubeError(503, "create", "unavailable"));
+    await reconcileTimes(2);
+    expect(world.condition("Stalled").reason).toBe("Protected");
   });
 
   test("still has deleted objects recreated and failovers reported", async () => {

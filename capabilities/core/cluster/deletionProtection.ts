@@ -7,6 +7,8 @@
 import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { ANNOTATION, CLEANUP_FINALIZER } from "../../../api/kinds/labels";
 import { hasEverHadPrimary, type DefaultedCluster } from "./cluster";
+import { isNamespaceTerminatingError } from "../../../lib/kube/errors";
+import { buildEventObject } from "../../../lib/kube/events";
 import { toObjectRef } from "../../../lib/kube/objects";
 import type { ClusterEvent } from "../../../api/kinds/events";
 import type { KubeClient } from "../../../lib/kube/port";
@@ -72,6 +74,30 @@ export async function forgetFinalArchive(
 ): Promise<boolean> {
   if (cluster.metadata.annotations?.[ANNOTATION.finalArchive] === undefined) return false;
   await kube.patch(toObjectRef(cluster), { metadata: { annotations: { [ANNOTATION.finalArchive]: null } } });
+  return true;
+}
+
+/** The controller may not read namespaces, but a terminating namespace rejects every new object. */
+export function isNamespaceTerminating(
+  kube: Pick<KubeClient, "dryRunCreate">,
+  cluster: DefaultedCluster,
+  now: Date,
+): Promise<boolean> {
+  const probe = buildEventObject(cluster, { reason: "Refused", message: "Dry run." }, now);
+  return kube.dryRunCreate(probe).then(() => false, isNamespaceTerminatingError);
+}
+
+/**
+ * Turns protection off if the namespace is being deleted. Its pods and volumes are deleted regardless, and the
+ * finalizer would only keep the namespace from ending. Returns true if the cluster was changed.
+ */
+export async function unprotectInTerminatingNamespace(
+  kube: Pick<KubeClient, "dryRunCreate" | "patch">,
+  cluster: DefaultedCluster,
+  now: Date,
+): Promise<boolean> {
+  if (!isDeletionBlocked(cluster) || !(await isNamespaceTerminating(kube, cluster, now))) return false;
+  await kube.patch(toObjectRef(cluster), { spec: { deletion: { protect: false } } });
   return true;
 }
 

@@ -9,13 +9,12 @@ import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
 import { getErrorMessage } from "../../../lib/errorMessage";
-import { isNamespaceTerminatingError } from "../../../lib/kube/errors";
-import { buildEventObject, recordKubeEvents } from "../../../lib/kube/events";
+import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { isStopRequested, toDefaultedCluster, type DefaultedCluster } from "../cluster/cluster";
-import { cancelForegroundDeletion } from "../cluster/deletionProtection";
+import { cancelForegroundDeletion, isNamespaceTerminating } from "../cluster/deletionProtection";
 import {
   buildIncompleteArchiveEvent,
   decideFinalArchiveStep,
@@ -47,7 +46,9 @@ export async function reconcileFinalArchive(
     isClosed: false,
     waitsFor: "the archiver, because the namespace is being deleted",
   });
-  if (await isNamespaceTerminating(ports, cluster, incomplete)) return finish(ports, cluster, incomplete);
+  const hasSkippedBackup = cluster.metadata.annotations?.[ANNOTATION.finalBackup] === "none";
+  if (hasSkippedBackup || (await isNamespaceTerminating(ports.kube, cluster, ports.now())))
+    return finish(ports, cluster, incomplete);
   // The garbage collector would remove the pods. Those that it has already removed are recreated.
   if (await cancelForegroundDeletion(ports.kube, cluster)) return { requeueAfterMs: REQUEUE_SOON_MS };
   const progress = await closeAndArchive(ports, stored).catch((error: unknown) => waitForFailedStep([error]));
@@ -56,17 +57,6 @@ export async function reconcileFinalArchive(
   if (step.stage !== readFinalArchiveRecord(cluster)?.stage) await recordStage(ports, cluster, step.stage);
   await reportWait(ports, cluster, step);
   return { requeueAfterMs: step.isStuck ? REQUEUE_BLOCKED_MS : REQUEUE_BUSY_MS };
-}
-
-/** The controller may not read namespaces, but a terminating namespace rejects every new object. */
-async function isNamespaceTerminating(
-  { kube, now }: ReconcileDependencies,
-  cluster: DefaultedCluster,
-  event: ClusterEvent,
-): Promise<boolean> {
-  if (cluster.metadata.annotations?.[ANNOTATION.finalBackup] === "none") return true;
-  const probe = buildEventObject(cluster, event, now());
-  return kube.dryRunCreate(probe).then(() => false, isNamespaceTerminatingError);
 }
 
 async function closeAndArchive(

@@ -27,6 +27,7 @@ import {
   forgetFinalArchive,
   isDeletionDeferred,
   isReadyForTeardown,
+  unprotectInTerminatingNamespace,
 } from "../cluster/deletionProtection";
 import { readClusterSecrets } from "../cluster/secrets";
 import { describeRetriedApiErrors, findPersistentApiRejection } from "../../../lib/kube/errors";
@@ -77,6 +78,8 @@ export async function reconcileCluster(
     failUnobservedCluster(general, cluster, [error]),
   );
   if (isReadyForTeardown(cluster)) return handleDeletedCluster(ports, cluster);
+  if (await unprotectInTerminatingNamespace(ports.kube, cluster, ports.now()))
+    return { requeueAfterMs: REQUEUE_SOON_MS };
   if (await forgetFinalArchive(ports.kube, cluster)) return { requeueAfterMs: REQUEUE_SOON_MS };
   if (isDeletionDeferred(cluster) && (await cancelForegroundDeletion(ports.kube, cluster)))
     return { requeueAfterMs: REQUEUE_SOON_MS };
