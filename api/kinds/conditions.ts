@@ -14,6 +14,7 @@ export const CONDITION_REASONS = {
   Ready: [
     "ClusterMissing",
     "NotAdmitted",
+    "NoStore",
     "SecretMissing",
     "ClusterUnavailable",
     "NotReplicated",

@@ -188,9 +188,13 @@ describe("the schedule controller", () => {
     w = new BackupTestHarness();
     w.nowMs = at("21T02:30:05").getTime();
   });
+  const clusterWithStore = buildSampleCluster({
+    backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
+  });
   const stored = () => w.kube.find("MySQLBackupSchedule retail/nightly") as unknown as MySQLBackupSchedule;
 
   test("creates a MySQLBackup with the schedule's name and template", async () => {
+    w.kube.put(clusterWithStore);
     w.kube.put(schedule({ template: { store: "main", expires: "90d" } }));
     await w.sweep();
     expect(w.backup("nightly-202611210230")).toMatchObject({
@@ -198,6 +202,36 @@ describe("the schedule controller", () => {
       spec: { cluster: "shop", store: "main", expires: "90d" },
     });
     expect(stored().status).toMatchObject({ phase: "Active", lastRun: "2026-11-21T02:30:00Z" });
+  });
+
+  test("is not Ready until its cluster and store exist, or after the cluster is deleted", async () => {
+    const sweep = async (): Promise<string> => {
+      await w.sweep();
+      const ready = stored().status?.conditions?.find(({ type }) => type === "Ready");
+      return `${stored().status?.phase} ${ready?.status} ${ready?.reason}: ${ready?.message}`;
+    };
+    const noCluster = "Pending False ClusterMissing: Waiting for cluster shop, which does not exist.";
+    w.kube.put(schedule({}, { observedGeneration: -1 }));
+    expect(await sweep()).toBe(noCluster);
+    w.kube.put(buildSampleCluster());
+    expect(await sweep()).toBe(
+      "Pending False NoStore: Waiting for a store to be added to spec.backup.stores of cluster shop.",
+    );
+    w.kube.put(buildSampleCluster({ backup: { stores: [{ name: "main", ref: { name: "vault" } }] } }));
+    expect(await sweep()).toBe(
+      "Pending False NoStore: Waiting for MySQLBackupStore vault, which does not exist.",
+    );
+    const metadata = { name: "vault", namespace: "retail" };
+    const store = {
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackupStore",
+      metadata,
+      spec: { pvc: { claimName: "backups" } },
+    };
+    w.kube.put(store);
+    expect(await sweep()).toBe("Active True AsExpected: The schedule is active.");
+    w.kube.objects.delete("MySQLCluster retail/shop");
+    expect(await sweep()).toBe(noCluster);
   });
 
   test("B6: recognises a backup that it created before a status write failed", async () => {
@@ -248,6 +282,7 @@ describe("the schedule controller", () => {
   });
 
   test("reports a skipped run in the status", async () => {
+    w.kube.put(clusterWithStore);
     w.kube.put(schedule());
     const labels = { "porpoise.dev/schedule": "nightly" };
     const open = backupOnDay(20, "Running");

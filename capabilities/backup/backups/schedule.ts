@@ -11,12 +11,18 @@ import type { ClusterEvent } from "../../../api/kinds/events";
 import { CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
 import { isBaseMissing, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule, MySQLBackupScheduleStatus } from "../../../api/kinds/mysqlbackupschedule";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { checkClusterNamespaceAccess } from "../../../api/kinds/allowedNamespaces";
+import { formatValidationProblem } from "../../../api/kinds/problem";
 import { API_VERSION } from "../../../api/kinds/names";
 import { selectExpiredBackups } from "../../../api/plan/retention";
 import { getBackupDataTime, isBackupAvailable } from "../../../api/plan/recoverableBackups";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { CronSchedule } from "../../../api/kinds/cronSchedule";
 import { getRecordClusterKey } from "../../core/records/openRecords";
+import { toDefaultedCluster } from "../../core/cluster/cluster";
+import { findClusterBackupStore } from "../jobs/restoreSource";
+import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
 import type { RequiredBackupCheck } from "./kind";
 import { mayBackUpNewHistory } from "./newHistory";
 import { isBackupInProgress, isBackupFinished, isBackupPinned } from "./status";
@@ -42,13 +48,42 @@ interface ScheduleCircumstances {
   readonly isNeeded?: RequiredBackupCheck;
   /** The result of `findHistoryWithoutBackup`. */
   readonly newHistory?: string;
+  readonly wait?: ScheduleWait;
+}
+
+/** Why the schedule's backups cannot start. They are still created, and wait for the same thing. */
+export interface ScheduleWait {
+  readonly reason: "ClusterMissing" | "NotAdmitted" | "NoStore";
+  readonly message: string;
+}
+
+export const buildStoreWait = (waitsFor: string): ScheduleWait => ({
+  reason: "NoStore",
+  message: `Waiting for ${waitsFor}.`,
+});
+
+/** Returns the cluster's entry for the schedule's store, or what the schedule is waiting for. */
+export function findScheduleStore(
+  schedule: MySQLBackupSchedule,
+  cluster: MySQLCluster | null,
+): ClusterStoreEntry | ScheduleWait {
+  const { spec } = schedule;
+  if (!cluster)
+    return {
+      reason: "ClusterMissing",
+      message: `Waiting for cluster ${spec.cluster}, which does not exist.`,
+    };
+  const denial = checkClusterNamespaceAccess(schedule, cluster);
+  if (denial) return { reason: "NotAdmitted", message: formatValidationProblem(denial) };
+  const store = findClusterBackupStore(toDefaultedCluster(cluster), spec.template?.store);
+  return "waitsFor" in store ? buildStoreWait(`${store.waitsFor} of cluster ${spec.cluster}`) : store;
 }
 
 /** `backups` are the backups that the schedule created. */
 export function decideBackupSchedule(
   schedule: MySQLBackupSchedule,
   backups: readonly MySQLBackup[],
-  { clock, now, isNeeded, newHistory }: ScheduleCircumstances,
+  { clock, now, isNeeded, newHistory, wait }: ScheduleCircumstances,
 ): BackupScheduleDecision {
   const due = findDueRun(schedule, clock, now);
   const run = due ? decideRun(schedule, backups, { due, now }) : {};
@@ -59,6 +94,7 @@ export function decideBackupSchedule(
     own: backups,
     next,
     now,
+    wait,
     ...(run.make && { lastRun: due }),
     ...(run.event && { leftOut: ` ${run.event.message}` }),
   });
@@ -228,17 +264,26 @@ interface ScheduleStatusInput {
   readonly lastRun?: Date;
   /** The message about a skipped run. */
   readonly leftOut?: string;
+  readonly wait?: ScheduleWait;
   readonly now: Date;
 }
 
 function buildScheduleStatus(
   { metadata, spec, status = {} }: MySQLBackupSchedule,
-  { own: backups, next, lastRun, leftOut, now }: ScheduleStatusInput,
+  { own: backups, next, lastRun, leftOut, wait, now }: ScheduleStatusInput,
 ): MySQLBackupScheduleStatus {
   const { nextRun: _before, ...rest } = status;
   const success = findLastBackupSuccessTime(backups) ?? status.lastSuccess;
   const isSuspended = spec.suspend === true;
   const known = (status.conditions ?? []) as readonly StatusCondition[];
+  const active: ConditionState = wait
+    ? { status: "False", ...wait }
+    : {
+        status: "True",
+        reason: HEALTHY_REASON,
+        message: `The schedule is active.${leftOut ?? ""}${describeLatestBackupFailure(backups)}`,
+      };
+  const activePhase = wait ? "Pending" : "Active";
   const ready: ConditionState = isSuspended
     ? {
         status: "False",
@@ -246,17 +291,13 @@ function buildScheduleStatus(
         message: "The schedule is suspended. Set spec.suspend: false to resume backups.",
       }
     : next
-      ? {
-          status: "True",
-          reason: HEALTHY_REASON,
-          message: `The schedule is active.${leftOut ?? ""}${describeLatestBackupFailure(backups)}`,
-        }
+      ? active
       : buildRefusedState(
           `spec.schedule: ${spec.schedule} never matches a date. Use a cron expression such as 30 2 * * *.`,
         );
   return {
     ...rest,
-    phase: isSuspended ? "Suspended" : next ? "Active" : "Failed",
+    phase: isSuspended ? "Suspended" : next ? activePhase : "Failed",
     observedGeneration: metadata.generation,
     conditions: buildConditions(known, ready, now),
     ...(lastRun && { lastRun: formatRfc3339(lastRun) }),
@@ -280,9 +321,11 @@ function buildConditions(
   now: Date,
 ): readonly StatusCondition[] {
   const isStuck = ready.reason === "Refused";
+  const isWaiting = ready.status === "False" && ready.reason !== "Suspended";
+  const message = isWaiting ? ready.message : "Nothing is blocking the schedule.";
   const stalled: ConditionState = isStuck
     ? { ...ready, status: "True" }
-    : { status: "False", reason: HEALTHY_REASON, message: "Nothing is blocking the schedule." };
+    : { status: "False", reason: HEALTHY_REASON, message };
   const all = [
     { type: "Ready", ...ready },
     { type: "Stalled", ...stalled },

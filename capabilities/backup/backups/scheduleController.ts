@@ -20,6 +20,7 @@ import { computeMergePatch } from "../../../lib/kube/patch";
 import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
 import { PerObjectController, type ObjectControllerDependencies } from "../../core/records/objectController";
 import { getRecordClusterKey } from "../../core/records/openRecords";
+import { resolveStoreReference } from "../jobs/stores";
 import type { BackupDeletionGuard } from "./deletionGuard";
 import type { ScheduledBackupExpectation } from "./historyCache";
 import { BACKUP_RECORD_KIND, getBackupScheduleName, type BackupReconcilerDependencies } from "./kind";
@@ -33,6 +34,9 @@ import {
   describeExpiry,
   describeLatestBackupFailure,
   buildStalledScheduleStatus,
+  buildStoreWait,
+  findScheduleStore,
+  type ScheduleWait,
 } from "./schedule";
 import { getErrorMessage } from "../../../lib/errorMessage";
 
@@ -86,7 +90,8 @@ export class BackupScheduleController {
       const expired = selectBackupsToPrune(schedule, own, now);
       expired.forEach((backup) => overdue.add(backup));
       const canPrune = expired.some((one) => one.status?.phase === "Failed" || !this.guard.isKept(one));
-      if (needsBackup || canPrune || isStatusOutdated(schedule, own)) this.loop.add(schedule);
+      if (needsBackup || canPrune || isStatusOutdated(schedule, own) || this.mayBeWaiting(schedule))
+        this.loop.add(schedule);
     }
     this.known.book.setExpectations(expected);
     return overdue;
@@ -98,6 +103,26 @@ export class BackupScheduleController {
     const history = findHistoryWithoutBackup(schedule, cluster, backups, this.ports.now());
     if (history !== undefined) this.newHistories.set(getScheduleKey(schedule), history);
     return history !== undefined;
+  }
+
+  /** Uses only the cache, so the deletion of a MySQLBackupStore is noticed at the schedule's next run. */
+  private mayBeWaiting(schedule: Schedule): boolean {
+    if (schedule.status?.phase !== "Active") return schedule.status?.phase === "Pending";
+    const cluster = this.known.getCluster?.(getRecordClusterKey(schedule));
+    return cluster !== undefined && "reason" in findScheduleStore(schedule, cluster);
+  }
+
+  /** Reports nothing that cannot be read, so that a failed lookup never holds up a backup. */
+  private async findWait(schedule: Schedule): Promise<ScheduleWait | undefined> {
+    const cluster = this.known.getCluster?.(getRecordClusterKey(schedule));
+    if (cluster === undefined) return undefined;
+    const store = findScheduleStore(schedule, cluster);
+    if ("reason" in store) return store;
+    const { clusterNamespace = schedule.metadata.namespace } = schedule.spec;
+    const found = await resolveStoreReference(this.ports.kube, store, clusterNamespace).catch(
+      () => undefined,
+    );
+    return found && "waitsFor" in found ? buildStoreWait(found.waitsFor) : undefined;
   }
 
   private async reconcile(schedule: Schedule, now: Date): Promise<undefined> {
@@ -122,6 +147,7 @@ export class BackupScheduleController {
       now,
       isNeeded: this.guard.isKept,
       newHistory: this.newHistories.get(getScheduleKey(schedule)),
+      wait: await this.findWait(schedule),
     });
     const refusal = make && (await this.createBackup(make));
     const { nextRun } = status;
