@@ -1,4 +1,4 @@
-/** Rejects labels and annotations that are reserved for Porpoise or Kubernetes. */
+/** Rejects labels and annotations that are invalid, or reserved for Porpoise or Kubernetes. */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 
@@ -12,6 +12,10 @@ const SELECTOR_LABELS: ReadonlySet<string> = new Set([
 const KUBERNETES_LABELS =
   /^(statefulset\.kubernetes\.io\/|apps\.kubernetes\.io\/pod-index$|controller-revision-hash$)/;
 const RESERVED_PREFIX = /^porpoise\.dev\//;
+/** Kubernetes' syntax for a label value, and for a key without its prefix. */
+const NAME = /^[a-z0-9]([-\w.]{0,61}[a-z0-9])?$/i;
+const KEY_PREFIX = /^(?=[^/]{1,253}\/)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\//;
+const NAME_SYNTAX = 'up to 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit';
 
 export interface UserSuppliedMetadata {
   readonly labels?: Readonly<Record<string, string>>;
@@ -29,8 +33,31 @@ export function rejectReservedMetadata(
     ...Object.keys(annotations)
       .filter((key) => RESERVED_PREFIX.test(key) && key !== ANNOTATION.quiet)
       .map((key) => rejectReservedKey([...at, "annotations", key], key)),
+    ...Object.keys(labels)
+      .filter((key) => !isValidKey(key))
+      .map((key) => rejectInvalidKey([...at, "labels", key], key)),
+    // Kubernetes allows capital letters in the prefix of an annotation.
+    ...Object.keys(annotations)
+      .filter((key) => !isValidKey(key.toLowerCase()))
+      .map((key) => rejectInvalidKey([...at, "annotations", key], key)),
+    ...Object.entries(labels)
+      .filter(([, value]) => value !== "" && !NAME.test(value))
+      .map(([key, got]) =>
+        rejectField([...at, "labels", key], "is not a valid label value", {
+          got,
+          remedy: `Use ${NAME_SYNTAX}.`,
+        }),
+      ),
   ];
 }
+
+const isValidKey = (key: string): boolean => NAME.test(key.replace(KEY_PREFIX, ""));
+
+const rejectInvalidKey = (path: FieldPath, got: string): ValidationProblem =>
+  rejectField(path, "is not a valid key", {
+    got,
+    remedy: `After an optional DNS prefix, use ${NAME_SYNTAX}.`,
+  });
 
 export const rejectReservedKey = (path: FieldPath, got: string): ValidationProblem =>
   rejectField(path, "is reserved", { got, remedy: "Choose a different value." });

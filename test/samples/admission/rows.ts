@@ -152,6 +152,10 @@ export const CLUSTER_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     says: "spec.pod.labels[porpoise.dev/role]: is reserved; got porpoise.dev/role. Choose a different value.",
   },
   {
+    what: "a label that Kubernetes would reject",
+    says: 'spec.inheritedMetadata.labels.chart: is not a valid label value; got 1.0+abc. Use up to 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.',
+  },
+  {
     what: "an environment variable that controls the agent or mysqld",
     says: "spec.pod.env[0].name: is reserved; got NODE_OPTIONS. Choose a different value.",
   },

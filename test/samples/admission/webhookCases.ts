@@ -182,6 +182,10 @@ export const WEBHOOK_REJECTION_CASES: readonly AdmissionCase[] = [
     says: "spec.pod.labels[porpoise.dev/role]: is reserved; got porpoise.dev/role. Choose a different value.",
   },
   {
+    create: clusterFixture({ inheritedMetadata: { labels: { chart: "1.0+abc" } } }),
+    says: 'spec.inheritedMetadata.labels.chart: is not a valid label value; got 1.0+abc. Use up to 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.',
+  },
+  {
     there: [clusterFixture({ deletion: { protect: true } })],
     remove: true,
     says: "shop has deletion protection enabled. Set spec.deletion.protect: false first.",
