@@ -81,6 +81,19 @@ describe("a new cluster", () => {
     });
   });
 
+  test("quotes only two of many rejections, so that the remedy is not cut off", async () => {
+    refused = {
+      of: /Service|ConfigMap|Role|Budget|StatefulSet/,
+      status: 422,
+      reason: "invalid label ".repeat(40),
+    };
+    w.kube.put(buildSampleCluster());
+    await fail(1);
+    const { message } = w.condition("Stalled");
+    expect(message?.match(/retail\//g)).toHaveLength(2);
+    expect(message).toMatch(/; and \d+ other requests\. Fix the policy.* retries automatically\.$/);
+  });
+
   test("does not blame a policy when its namespace is being deleted", async () => {
     const reason = "unable to create new content in namespace retail because it is being terminated";
     refused = { of: /StatefulSet/, status: 403, reason };

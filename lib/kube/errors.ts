@@ -1,5 +1,6 @@
 /** Classifies API server errors, and describes those that an administrator has to fix. */
 import { getErrorMessage } from "../errorMessage";
+import { formatCount } from "../formatCount";
 import { KubeError, WatchRejectedError } from "./port";
 
 /** Returns 0 if there was no response, and undefined if the error is not from a request or watch. */
@@ -71,6 +72,7 @@ const TRANSIENT_ERROR = /status unknown for quota|pvc \S+ is being deleted/;
 const LIMIT_RANGE_ERROR = /must be less than or equal to (cpu|memory|ephemeral-storage) limit/;
 /** A policy's message may have any length, and the remedy must still fit after it. */
 const MAX_REASON_LENGTH = 500;
+const MAX_QUOTED_REJECTIONS = 2;
 
 /**
  * Classifies the StatefulSet controller's message about a pod that it failed to create. Returns undefined if
@@ -169,11 +171,15 @@ function unwrapKubeErrors(error: unknown): readonly KubeError[] {
 
 /**
  * Sorts the errors, so that the order of the responses does not change the message and create a new event.
+ * One cause often affects every object, so only the first few are quoted, which leaves space for the remedy.
  */
 function describeRejections(errors: readonly KubeError[], remedy: string): string {
   if (errors.length === 0) return "";
   const each = errors.map(({ what, reason }) => `to ${what}: ${toSingleLine(sortCauses(reason))}`);
-  return `The API server rejected the request ${[...new Set(each)].sort().join("; ")}. ${remedy}; Porpoise retries automatically.`;
+  const all = [...new Set(each)].sort();
+  const omitted = all.length - MAX_QUOTED_REJECTIONS;
+  const more = omitted > 0 ? `; and ${formatCount(omitted, "other request")}` : "";
+  return `The API server rejected the request ${all.slice(0, MAX_QUOTED_REJECTIONS).join("; ")}${more}. ${remedy}; Porpoise retries automatically.`;
 }
 
 const toSingleLine = (text: string): string =>
