@@ -27,3 +27,13 @@ test.each(["shop-system", "shop-root", "shop-app"])(
     expect(w.condition("Ready").status).toBe("True");
   },
 );
+
+test("restores the addresses in an app Secret that was overwritten with only the login", async () => {
+  const w = new ClusterTestHarness();
+  await w.createReadyCluster();
+  const original = w.kube.find<Secret>("Secret retail/shop-app")!;
+  const { username, password, database } = original.data ?? {};
+  w.kube.put({ ...original, data: { username, password, database } } as Secret);
+  await w.run();
+  expect(w.kube.find<Secret>("Secret retail/shop-app")?.data).toEqual(original.data);
+});

@@ -6,6 +6,7 @@
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
+import { REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
 import type { ReconcileContext } from "../../core/run/context";
 import { buildApplicationHosts, readApplicationHost } from "../../core/cluster/applicationHost";
 import { getClientCaBundle } from "../../core/cluster/clientCaBundle";
@@ -136,11 +137,22 @@ function buildAppSecretPatch(
     "node-url": updateUriLogin(address("node-url"), login) || deriveNodeUrl(address("uri"), login),
     "jdbc-url": updateJdbcUrlLogin(address("jdbc-url"), login),
   };
-  const changed = Object.entries(wanted).filter(
+  const changed = Object.entries({ ...wanted, ...buildLostAddressKeys(app, endpoint) }).filter(
     ([key, value]) => value !== "" && value !== decodeSecretValue(app, key),
   );
   if (changed.length === 0) return undefined;
   return Object.fromEntries(changed.map(([key, value]) => [key, Buffer.from(value).toString("base64")]));
+}
+
+/**
+ * Returns the keys to restore in a Secret that was overwritten with only a login. If `host` or `uri` remains,
+ * the user may have chosen another address, which new keys would contradict.
+ */
+function buildLostAddressKeys(app: Secret, endpoint: ApplicationAddress): Record<string, string> {
+  const has = (key: string): boolean => decodeSecretValue(app, key) !== "";
+  if (has("host") || has("uri") || !REQUIRED_SECRET_KEYS.app.every(has)) return {};
+  const values = Object.entries(buildAppSecretValues(endpoint, readLogin(app), ""));
+  return Object.fromEntries(values.filter(([key, value]) => !has(key) && value !== ""));
 }
 
 const readLogin = (app: Secret): ApplicationLogin => ({
