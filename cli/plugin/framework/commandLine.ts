@@ -19,6 +19,14 @@ export interface ParsedCommandLine {
   readonly own: FlagValues<FlagDefinitions>;
 }
 
+/** Global flags may precede the command name, as in kubectl. Any other line is returned unchanged. */
+export function moveCommandNameFirst(line: readonly string[]): readonly string[] {
+  const { tokens } = parseArgs({ args: [...line], options: GLOBAL_FLAGS, strict: false, tokens: true });
+  const first = tokens.find((token) => token.kind !== "option" || !(token.name in GLOBAL_FLAGS));
+  if (first?.kind !== "positional") return line;
+  return [first.value, ...line.filter((_, at) => at !== first.index)];
+}
+
 /**
  * Parses everything after the command name.
  * @throws CliError that names the invalid argument or flag

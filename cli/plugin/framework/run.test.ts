@@ -5,6 +5,7 @@ import { KubeError } from "../../../lib/kube/port";
 import { PLUGIN_COMMANDS } from "../commands";
 import { parseCommandLine } from "./commandLine";
 import { sanitiseForTerminal, formatTextTable } from "./output";
+import { moveCommandNameFirst } from "./commandLine";
 import { GLOBAL_FLAGS } from "./flags";
 
 /** Each of kubectl's flags, with a valid value. */
@@ -54,7 +55,7 @@ describe("prints a one-line error and sets the exit code", () => {
   test.each([
     [["statis"], 'unknown command "statis"'],
     [["stat"], "did you mean status?"],
-    [["-n", "retail", "status"], "flags must follow the command name"],
+    [["--watch", "status"], "flags must follow the command name"],
     [["status", "--foo"], "unknown flag '--foo'"],
     [["status", "-o", "xml"], '--output must be one of wide, yaml, json, name; got "xml"'],
     [["status", "a", "b"], 'unexpected argument "b" for status'],
@@ -109,3 +110,8 @@ test("-o json and -o name print machine-readable output", async () => {
   expect(JSON.parse((await person.runCommand("status", "-o", "json")).out)).toMatchObject({ kind: "List" });
   expect((await person.runCommand("status", "-o", "name")).out).toBe("mysqlcluster.porpoise.dev/shop\n");
 });
+
+test.each([[["-n", "retail"]], [["--namespace=retail", "-A"]], [["-v=6", "--context", "status"]]])(
+  "accepts the global flags %j before the command name",
+  (flags) => expect(moveCommandNameFirst([...flags, "status", "shop"])).toEqual(["status", ...flags, "shop"]),
+);

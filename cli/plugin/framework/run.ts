@@ -1,5 +1,5 @@
 /** Runs one command line: parses it, dispatches it and reports errors. */
-import { parseCommandLine, parseDurationFlagMs } from "./commandLine";
+import { moveCommandNameFirst, parseCommandLine, parseDurationFlagMs } from "./commandLine";
 import { CLI_EXIT_CODES, toCliError, createUsageError } from "./errors";
 import { formatProgramHelp, formatCommandHelp } from "./help";
 import { CommandOutput, selectColouriser } from "./output";
@@ -8,7 +8,7 @@ import type { CommandInvocation, KubeconfigConnection, CliCommand, CliHost } fro
 
 /** @returns the exit code; never throws */
 export async function runCommandLine(line: readonly string[], world: CliHost): Promise<number> {
-  const [name, ...others] = line;
+  const [name, ...others] = moveCommandNameFirst(line);
   try {
     if (name === undefined || name === "--help" || name === "-h")
       return printHelp(formatProgramHelp(world.program, world.verbs), world);
