@@ -1125,6 +1125,21 @@ spec:
                     runs no MySQL and needs its own failure domain and a few megabytes of storage. Not available with
                     topology group.
                   properties:
+                    storage:
+                      type: object
+                      description: Volume of the witness. Its StorageClass is that of spec.storage.
+                      properties:
+                        size:
+                          x-kubernetes-int-or-string: true
+                          anyOf: [{ type: integer }, { type: string }]
+                          maxLength: 20
+                          description: >-
+                            Size of a new volume. An existing volume is not resized. Defaults to spec.storage.size,
+                            but at least 1Gi and at most 10Gi.
+                          x-kubernetes-validations:
+                            - rule: *volumeSizeRule
+                              messageExpression: >-
+                                'spec.witness.storage.size: must be a size; got %s. Use a value such as 10Gi.'.format([self])
                     pod:
                       type: object
                       description: Settings of the witness pod. Unset fields are inherited from spec.pod.

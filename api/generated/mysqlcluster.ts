@@ -380,6 +380,12 @@ export interface MySQLClusterSpecPod {
   readonly lifecycle?: MySQLClusterSpecPodLifecycle;
 }
 
+/** Volume of the witness. Its StorageClass is that of spec.storage. */
+export interface MySQLClusterSpecWitnessStorage {
+  /** Size of a new volume. An existing volume is not resized. Defaults to spec.storage.size, but at least 1Gi and at most 10Gi. */
+  readonly size?: number | string;
+}
+
 /** Affinity rules, added to those that antiAffinity generates. */
 export interface MySQLClusterSpecWitnessPodAffinity {
   /** Same as the field of this name in a pod spec. */
@@ -503,6 +509,8 @@ export interface MySQLClusterSpecWitnessPod {
 
 /** Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It runs no MySQL and needs its own failure domain and a few megabytes of storage. Not available with topology group. */
 export interface MySQLClusterSpecWitness {
+  /** Volume of the witness. Its StorageClass is that of spec.storage. */
+  readonly storage?: MySQLClusterSpecWitnessStorage;
   /** Settings of the witness pod. Unset fields are inherited from spec.pod. */
   readonly pod?: MySQLClusterSpecWitnessPod;
 }

@@ -17,8 +17,17 @@ const WITNESS_RESOURCES = {
   requests: { cpu: "50m", memory: "192Mi" },
   limits: { memory: "384Mi" },
 } as const;
-/** The `agent/` folder needs a few kilobytes. This is the smallest size that every StorageClass accepts. */
-const WITNESS_VOLUME_SIZE = "1Gi";
+
+/**
+ * A witness stores a few kilobytes, but some classes reject small volumes: GKE Hyperdisk needs 4Gi. The
+ * instances' size is known to suit the class. The result applies only to a new claim.
+ */
+function getWitnessVolumeSize({ storage, witness }: DefaultedMySQLClusterSpec): string | number {
+  if (witness?.storage?.size !== undefined) return witness.storage.size;
+  const bytes = parseQuantity(storage.size);
+  if (bytes > parseQuantity("10Gi")) return "10Gi";
+  return bytes < parseQuantity("1Gi") ? "1Gi" : storage.size;
+}
 
 /**
  * Returns the spec that applies to the members of `group`, or to one instance if `ordinal` is given. An
@@ -87,7 +96,7 @@ function resolvePoolOrWitnessSpec(
   group: MemberGroupName,
 ): DefaultedMySQLClusterSpec {
   if (group === WITNESS_GROUP) {
-    const storage = { ...spec.storage, size: WITNESS_VOLUME_SIZE, extra: [] };
+    const storage = { ...spec.storage, size: getWitnessVolumeSize(spec), extra: [] };
     return { ...spec, resources: WITNESS_RESOURCES, storage, pod: { ...spec.pod, ...spec.witness?.pod } };
   }
   const pool = findReadPool(spec, group);

@@ -138,13 +138,14 @@ function buildVolumeState(
   { group, kind, ordinal }: DeclaredMember,
   spec: Spec,
 ): Pick<PlanMemberState, "volumeBytes" | "askedBytes" | "storageClass" | "extraBytes"> {
+  // The spec neither resizes nor moves the witness's volume.
+  if (kind === "witness") return {};
   const { size, storageClass, extra = [] } = resolveGroupSpec(spec, group, ordinal).storage;
-  const isMoved = kind !== "witness" && storageClass !== undefined;
   const extraBytes = Object.fromEntries(extra.map((one) => [one.name, parseQuantity(one.size)]));
   return {
     volumeBytes: parseQuantity(size),
     askedBytes: parseQuantity(size),
-    ...(isMoved && { storageClass }),
+    ...(storageClass !== undefined && { storageClass }),
     ...(extra.length > 0 && { extraBytes }),
   };
 }

@@ -1,7 +1,7 @@
 /** Predicts whether Kubernetes can provision the volumes that the spec requests (ADR 0051). */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
-import { INSTANCES_GROUP } from "../../../api/kinds/members";
+import { INSTANCES_GROUP, WITNESS_GROUP } from "../../../api/kinds/members";
 import { parseInstanceOrdinal, resourceNames } from "../../../api/kinds/names";
 import { parseQuantity, parseQuantityNanos } from "../../../api/kinds/quantity";
 import { listDataVolumeStatuses } from "../../../api/plan/volumeChanges";
@@ -69,7 +69,8 @@ export interface VolumeRequest {
 
 export function buildDataVolumeRequest(cluster: DefaultedCluster, member: Member): VolumeRequest {
   const { storageClass, size } = resolveClusterForMember(cluster, member).spec.storage;
-  const sizes = [size, ...listDataVolumeStatuses(cluster.status).map(({ has }) => has)];
+  const others = member.group === WITNESS_GROUP ? [] : listDataVolumeStatuses(cluster.status);
+  const sizes = [size, ...others.map(({ has }) => has)];
   return {
     claimName: resourceNames.dataVolume(member.name),
     field: findStorageField(cluster, member),

@@ -108,6 +108,15 @@ test("gives a witness a small volume, small resources, its role and its own pod 
   expectToMatchGoldenFile([buildMemberSet(spec, "shop-witness")], golden("witness.yaml"));
 });
 
+test.each([
+  ["500Mi", "1Gi"],
+  ["4Gi", "4Gi"],
+  ["200Gi", "10Gi"],
+])("with instances of %s, a new witness gets a volume of %s", (size, storage) => {
+  const { spec } = buildMemberSet({ instances: 2, witness: {}, storage: { size } }, "shop-witness");
+  expect(spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests).toEqual({ storage });
+});
+
 test("a read replica has its pool's resources, volume and my.cnf", () => {
   const spec: MySQLClusterSpec = {
     readReplicas: [

@@ -21,7 +21,12 @@ import {
   type VolumeClaim,
   type ObservedVolume,
 } from "./volume";
-import { parseVolumeSizePolicy, planVolumeSize, type VolumeSizePlan } from "./desiredSize";
+import {
+  parseVolumeSizePolicy,
+  planVolumeSize,
+  type VolumeSizePlan,
+  type VolumeSizePolicy,
+} from "./desiredSize";
 
 export const PVC_TYPE = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
 
@@ -79,7 +84,7 @@ export async function observeVolumes(context: ReconcileContext): Promise<VolumeO
       // A volume that will be replaced is not expanded to the spec's size, because its replacement will have
       // that size.
       const willBeReplaced = movesTo !== undefined || (await isClassChangePending(context, own, volume));
-      const rule = { ...parseVolumeSizePolicy(own.spec.storage), ...(willBeReplaced && { sizeBytes: 0 }) };
+      const rule = resolveSizePolicy(own, { isWitness: kind === "witness", willBeReplaced });
       const plan = planVolumeSize(volume, rule, isCopying ? dataBytes : 0);
       const shrink =
         kind === "witness" ? undefined : planVolumeShrink(volume, { ...rule, isAllowed, dataBytes });
@@ -96,6 +101,15 @@ export async function observeVolumes(context: ReconcileContext): Promise<VolumeO
     exchanged: all.flatMap(({ exchanged }) => exchanged),
   };
 }
+
+/** The size of a witness's volume applies only to a new claim. */
+const resolveSizePolicy = (
+  { spec }: DefaultedCluster,
+  { isWitness, willBeReplaced }: { readonly isWitness: boolean; readonly willBeReplaced: boolean },
+): VolumeSizePolicy => ({
+  ...parseVolumeSizePolicy(spec.storage),
+  ...((isWitness || willBeReplaced) && { sizeBytes: 0 }),
+});
 
 /**
  * A due or running expansion takes precedence over shrinking, because the free space is unknown until it

@@ -433,3 +433,42 @@ describe("outside the maintenance window", () => {
     expect(cluster.status("tune").phase).toBe("Succeeded");
   });
 });
+
+describe("the witness's volume", () => {
+  const withWitness = (size?: string): MySQLClusterSpec => ({
+    instances: 2,
+    storage: { size: "200Gi" },
+    witness: size === undefined ? {} : { storage: { size } },
+  });
+  const getRequest = (cluster: ProvisionedCluster) =>
+    cluster.findClaim("data-shop-witness-0")?.spec?.resources?.requests?.["storage"];
+
+  async function reconcile(cluster: ProvisionedCluster, spec: MySQLClusterSpec): Promise<void> {
+    cluster.applySpec(spec);
+    for (let round = 0; round < 8; round++) {
+      await cluster.run();
+      cluster.nowMs += 60_000;
+      cluster.syncStatefulSets();
+      cluster.refreshMemberStatuses();
+    }
+  }
+
+  test("keeps the 1Gi that an earlier release gave it", async () => {
+    const cluster = new ProvisionedCluster();
+    cluster.listInstanceNames = () => ["shop-0", "shop-1", "shop-witness"];
+    await cluster.createReadyCluster(withWitness("1Gi"), cluster.listInstanceNames());
+    await reconcile(cluster, withWitness());
+    expect(getRequest(cluster)).toBe("1Gi");
+    expect(cluster.listDeleteCalls("Pod")).toEqual([]);
+  });
+
+  test("is requested again with the default size if the first size was never provisioned", async () => {
+    const cluster = new ProvisionedCluster();
+    await cluster.createReadyCluster({ instances: 2, storage: { size: "200Gi" } }, ["shop-0", "shop-1"]);
+    await reconcile(cluster, withWitness("900Ti"));
+    expect(getRequest(cluster)).toBe("900Ti");
+    await reconcile(cluster, withWitness());
+    expect(getRequest(cluster)).toBe("10Gi");
+    expect(cluster.deletedBoundClaims).toEqual([]);
+  });
+});
