@@ -1125,6 +1125,42 @@ spec:
                     runs no MySQL and needs its own failure domain and a few megabytes of storage. Not available with
                     topology group.
                   properties:
+                    resources:
+                      type: object
+                      description: >-
+                        CPU and memory of the witness. It requests 50m and 192Mi by default. The limits default to
+                        500m and 384Mi, or to the requests if those are higher. A change restarts the witness.
+                      properties: &partResources
+                        requests:
+                          type: object
+                          description: Resource requests of each pod.
+                          properties: &resourceAmounts
+                            cpu:
+                              x-kubernetes-preserve-unknown-fields: true
+                              maxLength: 20
+                              description: CPU cores, such as 4 or 500m.
+                            memory:
+                              x-kubernetes-int-or-string: true
+                              anyOf: [{ type: integer }, { type: string }]
+                              maxLength: 20
+                              description: Memory, such as 16Gi.
+                              x-kubernetes-validations:
+                                - rule: *bytes
+                                  messageExpression: >-
+                                    'memory: must be a size; got %s. Use a value such as 16Gi.'.format([self])
+                            ephemeral-storage:
+                              x-kubernetes-int-or-string: true
+                              anyOf: [{ type: integer }, { type: string }]
+                              maxLength: 20
+                              description: Ephemeral storage on the node, such as 2Gi.
+                              x-kubernetes-validations:
+                                - rule: *bytes
+                                  messageExpression: >-
+                                    'ephemeral-storage: must be a size; got %s. Use a value such as 2Gi.'.format([self])
+                        limits:
+                          type: object
+                          description: Resource limits of each pod.
+                          properties: *resourceAmounts
                     storage:
                       type: object
                       description: Volume of the witness. Its StorageClass is that of spec.storage.
@@ -1228,37 +1264,7 @@ spec:
                       resources:
                         type: object
                         description: CPU and memory of each read replica. Defaults to spec.resources.
-                        properties: &partResources
-                          requests:
-                            type: object
-                            description: Resource requests of each pod.
-                            properties: &resourceAmounts
-                              cpu:
-                                x-kubernetes-preserve-unknown-fields: true
-                                maxLength: 20
-                                description: CPU cores, such as 4 or 500m.
-                              memory:
-                                x-kubernetes-int-or-string: true
-                                anyOf: [{ type: integer }, { type: string }]
-                                maxLength: 20
-                                description: Memory, such as 16Gi.
-                                x-kubernetes-validations:
-                                  - rule: *bytes
-                                    messageExpression: >-
-                                      'memory: must be a size; got %s. Use a value such as 16Gi.'.format([self])
-                              ephemeral-storage:
-                                x-kubernetes-int-or-string: true
-                                anyOf: [{ type: integer }, { type: string }]
-                                maxLength: 20
-                                description: Ephemeral storage on the node, such as 2Gi.
-                                x-kubernetes-validations:
-                                  - rule: *bytes
-                                    messageExpression: >-
-                                      'ephemeral-storage: must be a size; got %s. Use a value such as 2Gi.'.format([self])
-                          limits:
-                            type: object
-                            description: Resource limits of each pod.
-                            properties: *resourceAmounts
+                        properties: *partResources
                       storage:
                         type: object
                         description: Data volume of each read replica. Unset fields are inherited from spec.storage.

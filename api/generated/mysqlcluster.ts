@@ -380,6 +380,34 @@ export interface MySQLClusterSpecPod {
   readonly lifecycle?: MySQLClusterSpecPodLifecycle;
 }
 
+/** Resource requests of each pod. */
+export interface MySQLClusterSpecWitnessResourcesRequests {
+  /** CPU cores, such as 4 or 500m. */
+  readonly cpu?: number | string;
+  /** Memory, such as 16Gi. */
+  readonly memory?: number | string;
+  /** Ephemeral storage on the node, such as 2Gi. */
+  readonly "ephemeral-storage"?: number | string;
+}
+
+/** Resource limits of each pod. */
+export interface MySQLClusterSpecWitnessResourcesLimits {
+  /** CPU cores, such as 4 or 500m. */
+  readonly cpu?: number | string;
+  /** Memory, such as 16Gi. */
+  readonly memory?: number | string;
+  /** Ephemeral storage on the node, such as 2Gi. */
+  readonly "ephemeral-storage"?: number | string;
+}
+
+/** CPU and memory of the witness. It requests 50m and 192Mi by default. The limits default to 500m and 384Mi, or to the requests if those are higher. A change restarts the witness. */
+export interface MySQLClusterSpecWitnessResources {
+  /** Resource requests of each pod. */
+  readonly requests?: MySQLClusterSpecWitnessResourcesRequests;
+  /** Resource limits of each pod. */
+  readonly limits?: MySQLClusterSpecWitnessResourcesLimits;
+}
+
 /** Volume of the witness. Its StorageClass is that of spec.storage. */
 export interface MySQLClusterSpecWitnessStorage {
   /** Size of a new volume. An existing volume is not resized. Defaults to spec.storage.size, but at least 1Gi and at most 10Gi. */
@@ -509,6 +537,8 @@ export interface MySQLClusterSpecWitnessPod {
 
 /** Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It runs no MySQL and needs its own failure domain and a few megabytes of storage. Not available with topology group. */
 export interface MySQLClusterSpecWitness {
+  /** CPU and memory of the witness. It requests 50m and 192Mi by default. The limits default to 500m and 384Mi, or to the requests if those are higher. A change restarts the witness. */
+  readonly resources?: MySQLClusterSpecWitnessResources;
   /** Volume of the witness. Its StorageClass is that of spec.storage. */
   readonly storage?: MySQLClusterSpecWitnessStorage;
   /** Settings of the witness pod. Unset fields are inherited from spec.pod. */

@@ -18,6 +18,16 @@ const WITNESS_RESOURCES = {
   limits: { memory: "384Mi" },
 } as const;
 
+/** The result is part of the pod's revision, so it must not change for a witness without its own resources. */
+function resolveWitnessResources({
+  witness,
+}: DefaultedMySQLClusterSpec): DefaultedMySQLClusterSpec["resources"] {
+  const requests = { ...WITNESS_RESOURCES.requests, ...witness?.resources?.requests };
+  const { memory } = WITNESS_RESOURCES.limits;
+  const isLarger = parseQuantity(requests.memory) > parseQuantity(memory);
+  return { requests, limits: { memory: isLarger ? requests.memory : memory, ...witness?.resources?.limits } };
+}
+
 /**
  * A witness stores a few kilobytes, but some classes reject small volumes: GKE Hyperdisk needs 4Gi. The
  * instances' size is known to suit the class. The result applies only to a new claim.
@@ -97,7 +107,8 @@ function resolvePoolOrWitnessSpec(
 ): DefaultedMySQLClusterSpec {
   if (group === WITNESS_GROUP) {
     const storage = { ...spec.storage, size: getWitnessVolumeSize(spec), extra: [] };
-    return { ...spec, resources: WITNESS_RESOURCES, storage, pod: { ...spec.pod, ...spec.witness?.pod } };
+    const resources = resolveWitnessResources(spec);
+    return { ...spec, resources, storage, pod: { ...spec.pod, ...spec.witness?.pod } };
   }
   const pool = findReadPool(spec, group);
   return {

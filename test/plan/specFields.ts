@@ -171,7 +171,11 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
     services: { replicas: { ...service(n), maxLag: `${n}s`, usePrimary: n === 1 ? "always" : "never" } },
   })),
   buildCase("pod", (n) => ({ pod: pod(n) })),
-  buildCase("witness", (n) => ({ witness: { pod: pod(n), storage: { size: `${n}Gi` } } }), { instances: 2 }),
+  buildCase(
+    "witness",
+    (n) => ({ witness: { pod: pod(n), resources: resources(n), storage: { size: `${n}Gi` } } }),
+    { instances: 2 },
+  ),
   buildCase("readReplicas", (n) => ({
     readReplicas: [
       {

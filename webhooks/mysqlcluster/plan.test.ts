@@ -163,6 +163,12 @@ describe("change plan", () => {
       ["plan: restart: shop-witness (witness.pod.nodeSelector.zone)"],
     ],
     [
+      "a change to the witness's resources",
+      { instances: 2, witness: {} },
+      { instances: 2, witness: { resources: { requests: { cpu: "500m" } } } },
+      ["plan: restart: shop-witness (witness.resources.requests.cpu)"],
+    ],
+    [
       "a manual restart",
       { update: { strategy: "onDelete" } },
       { update: { strategy: "onDelete" }, image: "x" },

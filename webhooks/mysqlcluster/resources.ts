@@ -1,6 +1,6 @@
 /** Validates CPU and memory settings. */
 import { resolveGroupSpec } from "../../api/plan/groups";
-import { INSTANCES_GROUP } from "../../api/kinds/members";
+import { INSTANCES_GROUP, WITNESS_GROUP } from "../../api/kinds/members";
 import { applyClusterDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { parseQuantityNanos } from "../../api/kinds/quantity";
@@ -12,7 +12,8 @@ export function validateCpuAndMemory({ next }: ClusterAdmissionChange): Validati
   const pools = (spec.readReplicas ?? []).flatMap(({ name, resources }, i) =>
     resources === undefined ? [] : validateLimits(resolveGroupSpec(spec, name), ["spec", "readReplicas", i]),
   );
-  return [...validateLimits(spec, ["spec"]), ...pools, ...validateOverrides(spec)];
+  const witness = validateLimits(resolveGroupSpec(spec, WITNESS_GROUP), ["spec", "witness"]);
+  return [...validateLimits(spec, ["spec"]), ...witness, ...pools, ...validateOverrides(spec)];
 }
 
 /** Validates each override's resources, and that no instance has two overrides. */

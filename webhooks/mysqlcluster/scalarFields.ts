@@ -38,6 +38,7 @@ export function validateUntypedScalarFields({ next: { spec } }: ClusterAdmission
   return [
     ...validateFormat(["spec", "version"], spec.version, VERSION),
     ...validateCpu(["spec", "resources"], spec.resources),
+    ...validateCpu(["spec", "witness", "resources"], spec.witness?.resources),
     ...pools,
     ...validateFormat(["spec", "replicaOf", "delay"], spec.replicaOf?.delay, DELAY),
   ];

@@ -44,17 +44,16 @@ function listRestartCauses(
   if (!need.template) return options;
   const pool = listReadPoolChanges(before, after).find((one) => one.pool === group);
   const poolFields = new Set(pool?.changes.map(({ field }) => field));
-  const witness =
-    group === WITNESS_GROUP
-      ? listChangedFields({ pod: before.witness?.pod }, { pod: after.witness?.pod })
-      : [];
+  const witness = group === WITNESS_GROUP ? listChangedFields(before.witness ?? {}, after.witness ?? {}) : [];
   const witnessFields = new Set(witness.map(({ field }) => field));
   const ordinal = group === INSTANCES_GROUP ? Number(/\d+$/.exec(name)?.[0]) : undefined;
   const [was, is] = [before, after].map((spec) => selectGroupRestartFields(spec, group, ordinal));
   const parts = listChangedFields(was ?? {}, is ?? {});
   const fields = parts.map(({ field }) => {
     if (poolFields.has(field)) return `readReplicas[${group}].${field}`;
-    return witnessFields.has(field) ? `witness.${field}` : field;
+    // The witness inherits no resources.
+    const isOwn = witnessFields.has(field) || (group === WITNESS_GROUP && field.startsWith("resources."));
+    return isOwn ? `witness.${field}` : field;
   });
   const catalog = before.imageCatalog === after.imageCatalog ? [] : ["imageCatalog"];
   return [...catalog, ...fields, ...options];

@@ -109,6 +109,21 @@ test("gives a witness a small volume, small resources, its role and its own pod 
 });
 
 test.each([
+  [{ cpu: "500m" }, { cpu: "500m", memory: "192Mi" }, { cpu: "500m", memory: "384Mi" }],
+  [
+    { cpu: "1", memory: "512Mi" },
+    { cpu: "1", memory: "512Mi" },
+    { cpu: "1", memory: "512Mi" },
+  ],
+])("a witness that requests %j keeps the other defaults, with sufficient limits", (own, requests, limits) => {
+  const { spec } = buildMemberSet(
+    { instances: 2, witness: { resources: { requests: own } } },
+    "shop-witness",
+  );
+  expect(spec?.template.spec?.containers[0]?.resources).toEqual({ requests, limits });
+});
+
+test.each([
   ["500Mi", "1Gi"],
   ["4Gi", "4Gi"],
   ["200Gi", "10Gi"],
