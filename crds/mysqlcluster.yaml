@@ -184,7 +184,8 @@ spec:
                   default: "9.7"
                   description: >-
                     MySQL version: a release series (8.0, 8.4 or 9.7), or the 9.7 patch version that this Porpoise
-                    release ships (9.7.4), which selects the same image. Any other patch version requires image.
+                    release ships (9.7.4), which selects the same image and pins nothing. Set image to pin a patch.
+                    Any other patch version requires image.
                     status.version shows the running version. Changing the series causes a rolling restart, with the
                     primary last.
                 image:

@@ -12,7 +12,7 @@ metadata:
 #
 # spec:
 #   instances: 3                 # 3 tolerate one failure, 5 tolerate two; kubectl scale also works
-#   version: "9.7"               # or "9.7.4": the same image
+#   version: "9.7"               # to pin a patch version, also set image
 #   resources: {requests: {cpu: 500m, memory: 1Gi}}
 #   storage: {size: 10Gi}        # uses the default StorageClass unless storageClass is set
 #   config: {max_connections: 200, innodb_buffer_pool_size: 50%}

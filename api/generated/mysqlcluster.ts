@@ -1924,7 +1924,7 @@ export interface MySQLClusterSpec {
   readonly topology?: "raft" | "group" | "async";
   /** Number of MySQL instances. Each holds all data and votes in elections. 3 instances tolerate one failure, 5 tolerate two, and 1 is a standalone server. It can be changed at any time, also with kubectl scale. Voters join and leave one at a time, and an instance is removed only after it has left the quorum. Default: 3. */
   readonly instances?: number;
-  /** MySQL version: a release series (8.0, 8.4 or 9.7), or the 9.7 patch version that this Porpoise release ships (9.7.4), which selects the same image. Any other patch version requires image. status.version shows the running version. Changing the series causes a rolling restart, with the primary last. Default: "9.7". */
+  /** MySQL version: a release series (8.0, 8.4 or 9.7), or the 9.7 patch version that this Porpoise release ships (9.7.4), which selects the same image and pins nothing. Set image to pin a patch. Any other patch version requires image. status.version shows the running version. Changing the series causes a rolling restart, with the primary last. Default: "9.7". */
   readonly version?: number | string;
   /** MySQL image. Overrides the default image of the version. A change causes a rolling restart, with the primary last. */
   readonly image?: string;

@@ -51,7 +51,7 @@ import { explainSplitPort } from "./splitPort";
 import { validateProxy } from "./proxy";
 import { dropErrorsForRevertedFields } from "./revertedChanges";
 import { rejectUnsupportedFields } from "./unsupported";
-import { validateMysqlVersion } from "./version";
+import { validateMysqlVersion, warnUnpinnedPatchVersion } from "./version";
 import { validateUntypedScalarFields } from "./scalarFields";
 
 const RULES: readonly ClusterAdmissionRule[] = [
@@ -64,6 +64,7 @@ const RULES: readonly ClusterAdmissionRule[] = [
   validateDeletedVolumes,
   validateUntypedScalarFields,
   validateMysqlVersion,
+  warnUnpinnedPatchVersion,
   validateImageCatalog,
   validateMaintenanceWindows,
   validateCpuAndMemory,

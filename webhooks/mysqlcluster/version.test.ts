@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { buildShopCluster } from "../../test/samples/webhookCluster";
-import { validateMysqlVersion } from "./version";
+import { validateMysqlVersion, warnUnpinnedPatchVersion } from "./version";
 
 test.each<[string, string | undefined, string, readonly string[]]>([
   ["accepts a new 8.0 cluster", undefined, "8.0", []],
@@ -39,4 +39,19 @@ test.each<[string, string | undefined, string, readonly string[]]>([
       formatValidationProblem,
     ),
   ).toEqual(says);
+});
+
+test.each([
+  [
+    { version: "9.7.4" },
+    "mysql",
+    ["Tag 9.7 may contain another patch. To pin it, set spec.image: mysql:9.7.4"],
+  ],
+  [{ version: "9.7" }, "mysql", []],
+  [{ version: "9.7.4", image: "mysql:9.7.4" }, "mysql", []],
+  [{ version: "9.7.4", imageCatalog: "mysql" }, "mysql", []],
+  [{ version: "9.7.4" }, "mysql:9.7.4", []],
+])("warns only about a patch version that pins nothing: %j with %s", (spec, mysqlImage, expected) => {
+  const problems = warnUnpinnedPatchVersion({ next: buildShopCluster(spec), facts: { mysqlImage } });
+  expect(problems.map(({ message }) => message)).toEqual(expected);
 });

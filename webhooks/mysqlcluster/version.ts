@@ -1,6 +1,8 @@
 /** Validates MySQL versions and upgrade paths. */
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { getCurrentAdoptedImage } from "../../api/mysql/catalog";
+import { resolveComponentImage } from "../../api/mysql/images";
 import { listIntermediateSeries } from "../../api/mysql/series";
 import {
   SUPPORTED_MYSQL_SERIES,
@@ -31,6 +33,22 @@ export function validateMysqlVersion(change: ClusterAdmissionChange): Validation
     return errors.length > 0 ? errors : [rejectUnknownVersion(version, SUPPORTED_MYSQL_SERIES)];
   const known = [series, getShippedPatchVersion(series) ?? []].flat();
   return hasImage(change, version) ? errors : [...errors, rejectUnknownVersion(version, known)];
+}
+
+/**
+ * A patch version selects the tag of its series, which the official image moves with each patch. Switching to
+ * the patch's tag would restart the pods, and mirrors may not have it, so the user opts in with `spec.image`.
+ */
+export function warnUnpinnedPatchVersion({ next, facts }: ClusterAdmissionChange): ValidationProblem[] {
+  const spec = applyClusterDefaults(next.spec);
+  const { series, patch } = parseMysqlVersion(spec.version) ?? {};
+  const engine = facts.mysqlImage;
+  if (patch === undefined || engine === undefined) return [];
+  if (spec.image ?? spec.imageCatalog ?? getCurrentAdoptedImage({ metadata: next.metadata, spec })) return [];
+  // The installation's image has its own tag or digest.
+  if (resolveComponentImage("engine", spec, { engine }) === engine) return [];
+  const text = `Tag ${series} may contain another patch. To pin it, set spec.image: ${engine}:${spec.version}`;
+  return [createAdvice(PATH, text)];
 }
 
 function validateUpgradePath(
