@@ -147,6 +147,20 @@ test("a read replica has its pool's resources, volume and my.cnf", () => {
   expectToMatchGoldenFile([buildMemberSet(spec, "shop-reports-1")], golden("pool.yaml"));
 });
 
+const [ZONE, HOST] = ["topology.kubernetes.io/zone", "kubernetes.io/hostname"];
+
+test.each<[MySQLClusterSpec["pod"], string[]]>([
+  [{}, [ZONE, HOST]],
+  [{ antiAffinity: "required" }, [ZONE]],
+  [{ antiAffinity: "none" }, []],
+  [{ topologyKey: ZONE }, [ZONE]],
+  [{ topologySpreadConstraints: [] }, [HOST]],
+])("members with the pod settings %j prefer to differ in %j", (pod, keys) => {
+  const { podAntiAffinity } = buildMemberSet({ pod }).spec?.template.spec?.affinity ?? {};
+  const terms = podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
+  expect(terms.map(({ podAffinityTerm }) => podAffinityTerm.topologyKey)).toEqual(keys);
+});
+
 describe("the user's affinity", () => {
   const [must, may] = [
     "requiredDuringSchedulingIgnoredDuringExecution",
@@ -169,11 +183,11 @@ describe("the user's affinity", () => {
 
   test.each([
     ["none", { [must]: [term] }, [1, 0, true]],
-    ["preferred", { [must]: [term] }, [1, 1, true]],
-    ["preferred", { [may]: [{ weight: 1, podAffinityTerm: term }] }, [0, 2, true]],
-    ["required", { [must]: [term] }, [2, 0, true]],
-    ["required", { [may]: [{ weight: 1, podAffinityTerm: term }] }, [1, 1, true]],
-    ["required", {}, [1, 0, false]],
+    ["preferred", { [must]: [term] }, [1, 2, true]],
+    ["preferred", { [may]: [{ weight: 1, podAffinityTerm: term }] }, [0, 3, true]],
+    ["required", { [must]: [term] }, [2, 1, true]],
+    ["required", { [may]: [{ weight: 1, podAffinityTerm: term }] }, [1, 2, true]],
+    ["required", {}, [1, 1, false]],
   ] as const)("is merged with antiAffinity: %s, given %j", (antiAffinity, own, terms) => {
     expect(termsOf(antiAffinity, own)).toEqual(terms);
   });

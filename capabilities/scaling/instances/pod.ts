@@ -44,6 +44,8 @@ import { buildDataVolumeMount } from "./emptyDirStorage";
 /** Leaves space for a dump that a user creates in the pod. */
 const TMP_LIMIT = "10Gi";
 
+const ZONE_LABEL = "topology.kubernetes.io/zone";
+
 export interface MemberPodInput {
   /** The cluster with the settings of the member's group (resolveClusterForGroup). */
   readonly cluster: DefaultedCluster;
@@ -112,7 +114,7 @@ export function buildMemberPodTemplate(input: MemberPodInput): V1PodTemplateSpec
 }
 
 /**
- * By default, prefers to spread members across nodes: the voters and witness as one set, and each pool
+ * By default, prefers to spread members across nodes and zones: the voters and witness as one set, and each pool
  * separately.
  */
 function buildScheduling({ cluster, member }: MemberPodInput): Pick<PodDefinition, "affinity" | "options"> {
@@ -130,10 +132,18 @@ function buildScheduling({ cluster, member }: MemberPodInput): Pick<PodDefinitio
   const spread = { ...term, maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" } as const;
   const topologySpreadConstraints =
     pod.topologySpreadConstraints ?? (pod.antiAffinity === "preferred" ? [spread] : undefined);
+  const prefer = (topologyKey: string) => ({ weight: 100, podAffinityTerm: { ...term, topologyKey } });
+  // This is not a spread constraint, because the scheduler ignores all of a pod's soft constraints for a node
+  // that lacks one of their labels, and many nodes have no zone.
+  const hasOwnSpread = pod.topologySpreadConstraints !== undefined || pod.topologyKey === ZONE_LABEL;
+  const zones = hasOwnSpread ? [] : [prefer(ZONE_LABEL)];
   const terms: Readonly<Record<typeof pod.antiAffinity, Terms | undefined>> = {
     none: undefined,
-    preferred: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: term }] },
-    required: { requiredDuringSchedulingIgnoredDuringExecution: [term] },
+    preferred: { preferredDuringSchedulingIgnoredDuringExecution: [...zones, prefer(pod.topologyKey)] },
+    required: {
+      requiredDuringSchedulingIgnoredDuringExecution: [term],
+      ...(zones.length > 0 && { preferredDuringSchedulingIgnoredDuringExecution: zones }),
+    },
   };
   const defaultTerms = terms[pod.antiAffinity];
   const podAntiAffinity = defaultTerms && mergeAntiAffinity(defaultTerms, pod.affinity?.podAntiAffinity);

@@ -67,6 +67,16 @@ spec:
                   matchExpressions:
                     - key: porpoise.dev/pool
                       operator: DoesNotExist
+                topologyKey: topology.kubernetes.io/zone
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    porpoise.dev/cluster: shop
+                    app.kubernetes.io/component: instance
+                  matchExpressions:
+                    - key: porpoise.dev/pool
+                      operator: DoesNotExist
                 topologyKey: kubernetes.io/hostname
       nodeSelector:
         kubernetes.io/os: linux

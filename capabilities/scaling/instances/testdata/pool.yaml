@@ -68,6 +68,14 @@ spec:
                     porpoise.dev/cluster: shop
                     app.kubernetes.io/component: instance
                     porpoise.dev/pool: reports
+                topologyKey: topology.kubernetes.io/zone
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    porpoise.dev/cluster: shop
+                    app.kubernetes.io/component: instance
+                    porpoise.dev/pool: reports
                 topologyKey: kubernetes.io/hostname
       nodeSelector:
         kubernetes.io/os: linux

@@ -67,6 +67,17 @@ spec:
                   - key: porpoise.dev/pool
                     operator: DoesNotExist
               topologyKey: kubernetes.io/hostname
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    porpoise.dev/cluster: shop
+                    app.kubernetes.io/component: instance
+                  matchExpressions:
+                    - key: porpoise.dev/pool
+                      operator: DoesNotExist
+                topologyKey: topology.kubernetes.io/zone
       nodeSelector:
         kubernetes.io/os: linux
         zone: c
