@@ -26,7 +26,7 @@ export const resourceNames = {
   primaryService: (c: string): string => `${c}-primary`,
   replicasService: (c: string): string => `${c}-replicas`,
   instancesService: (c: string): string => `${c}-instances`,
-  /** The Service for a pool of read replicas. Its EndpointSlice has the same name. */
+  /** The Service for a pool of read replicas. Its EndpointSlice and PodDisruptionBudget have the same name. */
   poolService: (c: string, pool: string): string => `${c}-${pool}`,
   /** EndpointSlices of the data Services, written by the leader's agent. */
   primarySlice: (c: string): string => `${c}-primary`,
@@ -55,7 +55,7 @@ export const resourceNames = {
   exporter: (c: string): string => `${c}-exporter`,
   /** The workload, Service, PodDisruptionBudget and NetworkPolicy of spec.proxy, and ProxySQL's Secret. */
   proxy: (c: string): string => `${c}-proxy`,
-  /** The Deployment, Service, Secret and NetworkPolicy of spec.services.binlog. */
+  /** The Deployment, Service, Secret, PodDisruptionBudget and NetworkPolicy of spec.services.binlog. */
   binlog: (c: string): string => `${c}-binlog`,
   /** MySQLUser of spec.monitoring.queriesFrom. */
   queries: (c: string): string => `${c}-queries`,

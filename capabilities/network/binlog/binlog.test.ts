@@ -48,7 +48,13 @@ test("builds two gateway pods by default", () => {
 });
 
 test("enabling and disabling the binlog Service changes no MySQL pod and leaves nothing behind", async () => {
-  expect(listGatewayKinds()).toEqual(["Deployment", "NetworkPolicy", "Secret", "Service"]);
+  expect(listGatewayKinds()).toEqual([
+    "Deployment",
+    "NetworkPolicy",
+    "PodDisruptionBudget",
+    "Secret",
+    "Service",
+  ]);
   expect(readStatefulSets()).toBe(statefulSetsBefore);
   expect(harness.cluster().status).toMatchObject({
     endpoints: { binlog: "shop-binlog.retail.svc:3310" },

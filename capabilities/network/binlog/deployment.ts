@@ -1,4 +1,4 @@
-/** Builds the Deployment of the binlog gateway (workloads/binlogGateway). Pure. */
+/** Builds the Deployment and PodDisruptionBudget of the binlog gateway (workloads/binlogGateway). Pure. */
 import type { V1Deployment, V1ResourceRequirements } from "@kubernetes/client-node";
 import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
@@ -12,6 +12,7 @@ import {
 import { POD_PATHS } from "../../../api/wire/paths";
 import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
+import { buildDisruptionBudget, type DisruptionBudget } from "../../core/cluster/disruptionBudget";
 import {
   buildLostNodeTolerations,
   buildPodTemplate,
@@ -82,6 +83,20 @@ export function buildBinlogGatewayDeployment(input: GatewayDeploymentInput): Typ
       }),
     },
   };
+}
+
+/** Lets a node drain evict one ready gateway pod at a time. */
+export function buildBinlogGatewayBudget(cluster: DefaultedCluster): DisruptionBudget {
+  const { name } = cluster.metadata;
+  const metadata = {
+    name: resourceNames.binlog(name),
+    labels: buildClusterLabels(name, BINLOG_GATEWAY_COMPONENT),
+  };
+  return buildDisruptionBudget(cluster, metadata, {
+    maxUnavailable: 1,
+    selector: { matchLabels: buildBinlogGatewaySelector(name) },
+    unhealthyPodEvictionPolicy: "AlwaysAllow",
+  });
 }
 
 function buildConfig({ cluster, controlSource, internalUsers }: GatewayDeploymentInput): BinlogGatewayConfig {

@@ -6,6 +6,7 @@ import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
 import { hasBinlogService } from "../../../api/plan/services";
 import { buildBinlogGatewaySelector } from "../../../api/wire/binlogGateway";
 import type { Pod, TypedKubeObject } from "../../../lib/kube/objects";
+import { DISRUPTION_BUDGET_TYPE } from "../../core/cluster/disruptionBudget";
 import { findPodProblem } from "../../core/cluster/podProblem";
 import { buildSecret, decodeSecretValue } from "../../core/cluster/secrets";
 import type { ReconcileContext } from "../../core/run/context";
@@ -14,7 +15,7 @@ import { deleteOwnedObject, readOwnedObject } from "../../core/run/ownedObject";
 import type { Reconciler } from "../../core/run/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
 import { getSourceEndpoint } from "../../core/run/sourceCluster";
-import { buildBinlogGatewayDeployment } from "./deployment";
+import { buildBinlogGatewayBudget, buildBinlogGatewayDeployment } from "./deployment";
 import { mayOwnObject } from "../../core/run/cacheHints";
 
 export const binlogGatewayReconciler: Reconciler = {
@@ -25,6 +26,12 @@ export const binlogGatewayReconciler: Reconciler = {
       kinds: ["Deployment"],
       verbs: MANAGED_RESOURCE_VERBS,
       why: "creates the gateway of clusters with `spec.services.binlog`",
+    },
+    {
+      apiVersion: "policy/v1",
+      kinds: ["PodDisruptionBudget"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "keeps a binlog gateway pod running during node drains",
     },
   ],
   reconcile: (context) =>
@@ -62,7 +69,7 @@ async function applyGateway(context: ReconcileContext): Promise<Partial<Observed
     controlSource: getSourceEndpoint(cluster, tls),
     internalUsers: ["username", "repl-username"].map((key) => decodeSecretValue(system, key)),
   });
-  const foreign = await context.applier.applyAll([account, wanted]);
+  const foreign = await context.applier.applyAll([account, wanted, buildBinlogGatewayBudget(cluster)]);
   const stored = await readOwnedObject<TypedKubeObject<V1Deployment>>(context, getDeploymentRef(context));
   const message = await findProblem(context);
   return {
@@ -95,6 +102,7 @@ async function removeGateway(context: ReconcileContext): Promise<Partial<Observe
   // Without the Deployment, a Secret of this name is not the gateway's. The Deployment is therefore deleted last.
   if (!mayOwnObject(context, deployment) || !(await readOwnedObject(context, deployment))) return {};
   await deleteOwnedObject(context, { apiVersion: "v1", kind: "Secret", name: deployment.name });
+  await deleteOwnedObject(context, { ...DISRUPTION_BUDGET_TYPE, name: deployment.name });
   await deleteOwnedObject(context, deployment);
   return {};
 }

@@ -1,11 +1,17 @@
-/** The PodDisruptionBudget that preserves quorum during node drains (docs/adr/0006). */
-import type { V1PodDisruptionBudget } from "@kubernetes/client-node";
+/** The PodDisruptionBudgets that preserve quorum (docs/adr/0006) and the read pools during node drains. */
 import { LABEL, buildClusterLabels } from "../../../api/kinds/labels";
+import { listDeclaredMembers } from "../../../api/kinds/members";
 import { resourceNames } from "../../../api/kinds/names";
-import type { ClusterLocation } from "../../core/run/context";
-import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
-
-export type DisruptionBudget = TypedKubeObject<V1PodDisruptionBudget>;
+import type { DefaultedCluster } from "../../core/cluster/cluster";
+import {
+  buildDisruptionBudget,
+  DISRUPTION_BUDGET_TYPE,
+  type DisruptionBudget,
+} from "../../core/cluster/disruptionBudget";
+import { mayOwnAny } from "../../core/run/cacheHints";
+import type { ClusterLocation, ReconcileContext } from "../../core/run/context";
+import { deleteOwnedObject } from "../../core/run/ownedObject";
+import type { KubeObject } from "../../../lib/kube/objects";
 
 export interface DisruptionBudgetInput {
   /** Includes voters that are being removed. */
@@ -17,27 +23,18 @@ export interface DisruptionBudgetInput {
 }
 
 export function buildVoterDisruptionBudget(
-  { cluster, name, namespace }: ClusterLocation,
+  { cluster, name }: ClusterLocation,
   { voters, maxUnavailable, pools = [] }: DisruptionBudgetInput,
 ): DisruptionBudget {
   const others = { matchExpressions: [{ key: LABEL.pool, operator: "NotIn", values: [...pools] }] };
   const matchLabels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
-  return {
-    apiVersion: "policy/v1",
-    kind: "PodDisruptionBudget",
-    metadata: {
-      name: resourceNames.budget(name),
-      namespace,
-      labels: buildClusterLabels(name, "budget"),
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
-    spec: {
-      // maxUnavailable would be unsafe. Kubernetes derives the expected count from the StatefulSets of
-      // existing pods, so a missing pod (rejected, or about to be recreated) would not count as unavailable.
-      minAvailable: computeMinAvailable(voters, maxUnavailable),
-      selector: { matchLabels, ...(pools.length > 0 && others) },
-    },
-  };
+  const metadata = { name: resourceNames.budget(name), labels: buildClusterLabels(name, "budget") };
+  return buildDisruptionBudget(cluster, metadata, {
+    // maxUnavailable would be unsafe. Kubernetes derives the expected count from the StatefulSets of
+    // existing pods, so a missing pod (rejected, or about to be recreated) would not count as unavailable.
+    minAvailable: computeMinAvailable(voters, maxUnavailable),
+    selector: { matchLabels, ...(pools.length > 0 && others) },
+  });
 }
 
 /**
@@ -47,4 +44,40 @@ export function buildVoterDisruptionBudget(
 function computeMinAvailable(voters: number, maxUnavailable: number): number {
   if (maxUnavailable === 0) return voters;
   return voters < 3 ? 0 : Math.max(0, voters - maxUnavailable);
+}
+
+/** Lets a drain evict one ready replica of each pool at a time. A pool of one has no budget. */
+export function buildPoolDisruptionBudgets(cluster: DefaultedCluster): readonly DisruptionBudget[] {
+  const { name } = cluster.metadata;
+  const members = listDeclaredMembers(cluster);
+  return (cluster.spec.readReplicas ?? []).flatMap(({ name: pool }) => {
+    const size = members.filter(({ group }) => group === pool).length;
+    if (size < 2) return [];
+    const labels = { ...buildClusterLabels(name, "budget"), [LABEL.pool]: pool };
+    return buildDisruptionBudget(
+      cluster,
+      { name: resourceNames.poolService(name, pool), labels },
+      {
+        minAvailable: size - 1,
+        selector: {
+          matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "instance", [LABEL.pool]: pool },
+        },
+        // Unlike a voter, a replica that is not ready is of no use to the others.
+        unhealthyPodEvictionPolicy: "AlwaysAllow",
+      },
+    );
+  });
+}
+
+/** The budget of a pool that has shrunk to one replica would block drains forever. */
+export async function deleteObsoletePoolBudgets(context: ReconcileContext): Promise<void> {
+  const { cluster, kube, name, namespace } = context;
+  const wanted = buildPoolDisruptionBudgets(cluster).map(({ metadata }) => metadata.name);
+  const isObsolete = ({ metadata }: KubeObject): boolean =>
+    metadata.labels?.[LABEL.pool] !== undefined && !wanted.includes(metadata.name);
+  const query = { ...DISRUPTION_BUDGET_TYPE, labels: { [LABEL.cluster]: name, [LABEL.component]: "budget" } };
+  if (!mayOwnAny(context, query, isObsolete)) return;
+  const budgets = await kube.list<KubeObject>({ ...query, namespace });
+  for (const { metadata } of budgets.filter(isObsolete))
+    await deleteOwnedObject(context, { ...DISRUPTION_BUDGET_TYPE, name: metadata.name });
 }

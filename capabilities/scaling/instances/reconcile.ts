@@ -22,7 +22,11 @@ import type { ForeignObject } from "../../../lib/kube/foreign";
 import type { PersistentApiRejection } from "../../../lib/kube/errors";
 import { buildPodRbacObjects } from "./podRbac";
 import { findKubectlRestartRequest } from "./rolloutRestart";
-import { buildVoterDisruptionBudget } from "./disruptionBudget";
+import {
+  buildPoolDisruptionBudgets,
+  buildVoterDisruptionBudget,
+  deleteObsoletePoolBudgets,
+} from "./disruptionBudget";
 import { findInstancesOnDeletedVolumes, listClusterVolumeClaims } from "./deletedVolumes";
 import { buildMissingExtraClaims } from "./extraVolumes";
 import { findPodPrerequisiteBlocker, type ApplyProblems } from "../../core/run/podBlockers";
@@ -55,9 +59,11 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
   ]);
   await terminateLingeringPods(context, pods);
   const wanted = listDeclaredMembers(cluster);
-  // A failure to list volumes is thrown at the end, so that it blocks nothing else.
-  let listError: unknown;
-  const claims = await listClusterVolumeClaims(context).catch((error: unknown) => void (listError = error));
+  // These failures are thrown at the end, so that they block nothing else.
+  let deferredError: unknown;
+  const defer = (error: unknown): void => void (deferredError ??= error);
+  const claims = await listClusterVolumeClaims(context).catch(defer);
+  await deleteObsoletePoolBudgets(context).catch(defer);
   const deleted = await findInstancesOnDeletedVolumes(context, claims ? wanted : [], {
     pods,
     claims: claims ?? [],
@@ -117,7 +123,7 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
       })),
     ],
   };
-  const error = applied.error ?? listError;
+  const error = applied.error ?? deferredError;
   if (error !== undefined) throw new PartialReconcileError(found, error);
   return found;
 }
@@ -275,6 +281,7 @@ function buildSupportingObjects(
       bothFamilies: needsDualStackAddresses(spec),
     }),
     buildVoterDisruptionBudget(place, { voters, maxUnavailable, pools }),
+    ...buildPoolDisruptionBudgets(context.cluster),
   ];
 }
 
