@@ -39,6 +39,7 @@ import type { ControllerSettings } from "../../core/cluster/settings";
 import { STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/startupOptions";
 import { buildPodEncryptionSettings } from "./encryption";
 import { buildExtraVolumeMounts } from "./extraVolumes";
+import { withAutoscalerAnnotations } from "./nodeAutoscalers";
 import { buildDataVolumeMount } from "./emptyDirStorage";
 
 /** Leaves space for a dump that a user creates in the pod. */
@@ -94,7 +95,7 @@ export function buildMemberPodTemplate(input: MemberPodInput): V1PodTemplateSpec
   const { pod } = cluster.spec;
   const options: Record<string, string> =
     member.kind === "witness" ? {} : { [STARTUP_OPTIONS_ANNOTATION]: JSON.stringify(input.options) };
-  return buildPodTemplate({
+  const template = buildPodTemplate({
     settings,
     metadata: {
       labels: buildMemberLabels(cluster.metadata.name, member),
@@ -111,6 +112,7 @@ export function buildMemberPodTemplate(input: MemberPodInput): V1PodTemplateSpec
       container: buildMysqlContainer(input),
     },
   });
+  return withAutoscalerAnnotations(template, cluster, member);
 }
 
 /**

@@ -40,6 +40,7 @@ import {
 import { computePodRevision, type MemberPodInput } from "./pod";
 import { holdsEmptyDirData, computeEmptyDirMaxUnavailable } from "./emptyDirStorage";
 import { terminateLingeringPods } from "./lingering";
+import { updateAutoscalerAnnotations } from "./nodeAutoscalers";
 import { explainImagePullFailures } from "./pullSecrets";
 import { readPodRejections } from "./podRejections";
 import { observeInstanceResize } from "./sizes";
@@ -84,6 +85,13 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
   built.filter((set) => fresh.has(set.metadata.name)).forEach((set) => applier.forget(set));
   const isAtRisk = wanted.some(({ name, kind }) => kind !== "learner" && deleted.has(name));
   const objects = [...buildSupportingObjects(context, { wanted, left, isAtRisk, claims }), ...built];
+  for (const set of built) {
+    const member = set.metadata.name;
+    await updateAutoscalerAnnotations(context, set, {
+      stored: existing.get(member),
+      pod: findMemberPod(member, pods),
+    });
+  }
   const applied = await applyAll(context, objects);
   const { foreign } = applied;
   await clearTemplateHolds(

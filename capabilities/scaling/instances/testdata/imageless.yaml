@@ -42,6 +42,7 @@ spec:
         porpoise.dev/cluster: shop
         porpoise.dev/instance: shop-0
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp
         porpoise.dev/revision: d52ce99453
         porpoise.dev/config: '{}'
     spec:

@@ -42,6 +42,7 @@ spec:
         porpoise.dev/cluster: shop
         porpoise.dev/instance: shop-0
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp
         porpoise.dev/revision: d8c7fcbb50
         porpoise.dev/config: '{"binlog_expire_logs_seconds":"604800","innodb_buffer_pool_size":"536870912","innodb_redo_log_capacity":"268435456","max_connections":"100","temptable_max_ram":"67108864"}'
     spec:

@@ -44,6 +44,7 @@ spec:
         porpoise.dev/instance: shop-witness
         porpoise.dev/pool: witness
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp
         porpoise.dev/revision: 18a2fcbf49
     spec:
       serviceAccountName: shop
