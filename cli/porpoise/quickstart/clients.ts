@@ -2,6 +2,7 @@
  * The quickstart's client pods. They run `mysql` from the MySQL image that the nodes have already pulled.
  * Their results are read from their logs, so only access to the API server is needed.
  */
+import { LINUX_NODE_SELECTOR } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import type { Pod } from "../../../lib/kube/objects";
 import { QUICKSTART_CLIENT_REQUESTS } from "./capacity";
@@ -49,6 +50,7 @@ const buildClientPod = (name: string, image: string, script: string): Pod => ({
   metadata: { name, namespace: QUICKSTART_NAMESPACE },
   spec: {
     restartPolicy: "Never",
+    nodeSelector: LINUX_NODE_SELECTOR,
     // Stops the pod even if the quickstart does not get to delete it.
     activeDeadlineSeconds: 1_800,
     terminationGracePeriodSeconds: 1,
