@@ -16,7 +16,6 @@ import { buildDisruptionBudget, type DisruptionBudget } from "../../core/cluster
 import {
   buildLostNodeTolerations,
   buildPodTemplate,
-  inheritMemberPodOptions,
   type BundleContainerDefinition,
 } from "../../core/cluster/pods/pod";
 import { buildAnnotationVolumeItem, buildSecretVolume, mountReadOnly } from "../../core/cluster/pods/volumes";
@@ -51,7 +50,7 @@ export function buildBinlogGatewayDeployment(input: GatewayDeploymentInput): Typ
     maxSkew: 1,
     whenUnsatisfiable: "ScheduleAnyway",
   } as const;
-  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster);
+  const { tolerations = [] } = cluster.spec.pod;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -72,7 +71,6 @@ export function buildBinlogGatewayDeployment(input: GatewayDeploymentInput): Typ
         recipe: {
           cluster,
           options: {
-            ...options,
             tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
             topologySpreadConstraints: [spread],
           },

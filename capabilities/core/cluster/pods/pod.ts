@@ -37,10 +37,7 @@ export type UserPodOptions = Partial<
   UserPodAdditions;
 
 /** Every pod inherits the members' scheduling and security settings, unless it overrides them. */
-export function inheritMemberPodOptions(
-  { spec }: DefaultedCluster,
-  overrides: UserPodOptions = {},
-): UserPodOptions {
+function inheritMemberPodOptions({ spec }: DefaultedCluster, overrides: UserPodOptions = {}): UserPodOptions {
   const { nodeSelector, tolerations, priorityClassName, schedulerName } = spec.pod;
   const { runtimeClassName, dnsConfig, securityContext } = spec.pod;
   const where = { nodeSelector, tolerations, priorityClassName, schedulerName };
