@@ -2518,7 +2518,7 @@ spec:
                                   messageExpression: "'spec.backup.scratch.size: must be a size; got ' + self + '. Use a value such as 100Gi.'",
                                 },
                               ],
-                            description: "Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data, and at least 2Gi.",
+                            description: "Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data, and at least 10Gi or spec.storage.size, whichever is less, but never below 2Gi.",
                           }
                         storageClass:
                           {

@@ -1516,7 +1516,7 @@ export interface MySQLClusterSpecBackupEncryption {
 
 /** Temporary volume that exists while a backup runs. */
 export interface MySQLClusterSpecBackupScratch {
-  /** Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data, and at least 2Gi. */
+  /** Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data, and at least 10Gi or spec.storage.size, whichever is less, but never below 2Gi. */
   readonly size?: string;
   /** StorageClass of the temporary volume. Defaults to that of the data volumes. */
   readonly storageClass?: string;
