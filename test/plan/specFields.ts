@@ -171,11 +171,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
     services: { replicas: { ...service(n), maxLag: `${n}s`, usePrimary: n === 1 ? "always" : "never" } },
   })),
   buildCase("pod", (n) => ({ pod: pod(n) })),
-  buildCase(
-    "witness",
-    (n) => ({ witness: { pod: pod(n), resources: resources(n), storage: { size: `${n}Gi` } } }),
-    { instances: 2 },
-  ),
+  buildCase("witness", (n) => ({ witness: { pod: pod(n), resources: resources(n) } }), { instances: 2 }),
   buildCase("readReplicas", (n) => ({
     readReplicas: [
       {
@@ -410,6 +406,7 @@ export const FIELDS_TESTED_ELSEWHERE: readonly string[] = [
     "storage.dataSource",
     "storage.emptyDir",
     "overrides[].storage",
+    "witness.storage",
     "encryption",
     "bootstrap",
     "replicaOf",

@@ -106,6 +106,8 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "passwords.policy.lifetime": ["capabilities/accounts/users/policy.ts", "parseDays(lifetime)"],
   "passwords.policy.failedLogins": ["capabilities/accounts/users/policy.ts", "failedLogins"],
   "passwords.policy.lockTime": ["capabilities/accounts/users/policy.ts", "parseDays(lockTime)"],
+  "witness.resources": ["api/plan/groups.ts", "witness?.resources"],
+  "witness.storage.size": ["api/plan/groups.ts", "witness.storage.size"],
   "readReplicas[].name": ["api/kinds/members.ts", "name: pool"],
   "readReplicas[].instances": ["api/kinds/members.ts", "instances: size"],
   "readReplicas[].delay": ["api/kinds/members.ts", "delay"],

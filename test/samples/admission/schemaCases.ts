@@ -119,6 +119,10 @@ const MALFORMED_VALUE_CASES: readonly AdmissionCase[] = [
     create: pooled({ storage: { size: "1TB" } }),
     says: "spec.readReplicas.storage.size: must be a size; got 1TB. Use a value such as 200Gi.",
   },
+  {
+    create: clusterFixture({ instances: 2, witness: { storage: { size: "1TB" } } }),
+    says: "spec.witness.storage.size: must be a size; got 1TB. Use a value such as 10Gi.",
+  },
   // A rule that several fields share names only the last path segment. The API server adds the full path.
   {
     create: pooled({ resources: { limits: { memory: "2 Gi" } } }),
