@@ -276,12 +276,13 @@ function buildScheduleStatus(
   const success = findLastBackupSuccessTime(backups) ?? status.lastSuccess;
   const isSuspended = spec.suspend === true;
   const known = (status.conditions ?? []) as readonly StatusCondition[];
+  const failure = describeLatestBackupFailure(backups);
   const active: ConditionState = wait
-    ? { status: "False", ...wait }
+    ? { status: "False", reason: wait.reason, message: `${wait.message}${failure}` }
     : {
         status: "True",
         reason: HEALTHY_REASON,
-        message: `The schedule is active.${leftOut ?? ""}${describeLatestBackupFailure(backups)}`,
+        message: `The schedule is active.${leftOut ?? ""}${failure}`,
       };
   const activePhase = wait ? "Pending" : "Active";
   const ready: ConditionState = isSuspended

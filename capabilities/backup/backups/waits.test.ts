@@ -305,7 +305,18 @@ describe("a MySQLBackupSchedule", () => {
     expect(readyMessage()).toMatch(words);
   });
 
-  test("reports a run skipped because of a blocked backup, and later that backup's failure", async () => {
+  test("reports a run skipped because of an unfinished backup", async () => {
+    schedule();
+    await w.sweep();
+    await anHourLater();
+    w.open.update(w.kube.all("MySQLBackup")[0] as never);
+    await anHourLater();
+    expect(readyMessage()).toMatch(
+      /Skipped the backup scheduled for \S+: backup hourly-\d+ has not finished\.$/,
+    );
+  });
+
+  test("reports a missing store, and later the failure of the backup that waited for it", async () => {
     schedule({ template: { store: "away", deadline: "2h" } });
     await w.sweep();
     await anHourLater();
@@ -313,9 +324,7 @@ describe("a MySQLBackupSchedule", () => {
     w.open.update(first as never);
     await w.run();
     await anHourLater();
-    expect(readyMessage()).toMatch(
-      /Skipped the backup scheduled for \S+: backup hourly-\d+ has not finished\.$/,
-    );
+    expect(readyMessage()).toBe("Waiting for store away to be added to spec.backup.stores of cluster shop.");
     w.nowMs += 2 * 3_600_000;
     const created = { creationTimestamp: "2026-11-21T13:00:00Z" };
     const name = first?.metadata.name ?? "";
