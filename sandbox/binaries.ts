@@ -125,6 +125,7 @@ function findVersionOverride(): GoProgram | undefined {
 /** Test tools, which are built on first use. */
 const TOOLS: readonly GoProgram[] = [
   { name: "helm", title: "Helm", source: "helm.sh/helm/v3/cmd/helm" },
+  { name: "flux", title: "Flux's apply engine", source: ".", isUnoptimised: true },
   {
     name: "schemas-newest",
     title: "the CRD validator of the newest Kubernetes version",
