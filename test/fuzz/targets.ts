@@ -39,7 +39,7 @@ import { BinlogEventReader } from "../../workloads/backup/archiver/events";
 import { parseDumpManifest } from "../../workloads/backup/catalog/dump";
 import { parseBackupManifest } from "../../workloads/backup/catalog/manifest";
 import { parseSegmentManifest, parseArchiveCheckpoint } from "../../workloads/backup/catalog/segment";
-import { decodeSqlFile } from "../../workloads/backup/dump/sqlText";
+import { decodeSqlFile } from "../../lib/sqlDump/sqlText";
 import { parseTimestampMicros } from "../../workloads/backup/replay/timestamp";
 import { readBinlogTransactions } from "../../workloads/backup/replay/transactions";
 import { DumpScanner } from "../../workloads/binlogGateway/scanner";

@@ -27,7 +27,7 @@ import {
   type SqlResultRow,
 } from "../../workloads/backup/physical/mysqld";
 import { storeBackupParts } from "../../workloads/backup/physical/parts";
-import { compressZstdStream } from "../../workloads/backup/physical/zstd";
+import { compressZstdStream } from "../../lib/zstd";
 import {
   readBinlogTransactions,
   type BinlogTransactionExtent,

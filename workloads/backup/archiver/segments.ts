@@ -14,7 +14,7 @@ import { joinObjectKey } from "../catalog/layout";
 import { parseSegmentManifest } from "../catalog/segment";
 import { listStoreObjects, readObjectText } from "../physical/storedBackups";
 import { storeBackupParts } from "../physical/parts";
-import { compressZstdStream } from "../physical/zstd";
+import { compressZstdStream } from "../../../lib/zstd";
 import { ObjectNotFoundError, type BackupObjectStore, type StoredObject } from "../store/store";
 import { isCheckpointTrusted, ArchiveCheckpoints, ignoreRetentionError } from "./checkpoints";
 

@@ -7,10 +7,10 @@ import { formatBackupManifest, parseBackupManifest } from "../catalog/manifest";
 import { dumpAccounts, makeGrantPortable, sortRolesBeforeMembers, getObjectGrantDatabase } from "./accounts";
 import { selectDatabases, filterUserDatabases } from "./databases";
 import { buildEventStatusStatements } from "./events";
-import { fillDumpSkeleton, type DumpTableReader } from "./skeleton";
-import { stripServerSpecificClauses } from "./portable";
+import { fillDumpSkeleton, type DumpTableReader } from "../../../lib/sqlDump/skeleton";
+import { stripServerSpecificClauses } from "../../../lib/sqlDump/portable";
 import { findDumpObjectAtLine } from "./verifySchema";
-import { groupRowsIntoInserts } from "./rows";
+import { groupRowsIntoInserts } from "../../../lib/sqlDump/rows";
 
 const sha256 = "0".repeat(64);
 const SHOP = formatDumpPartName({ holds: "database", database: "shop" }, 0);

@@ -20,10 +20,11 @@ import type { MysqlClientConfig } from "./client";
 import { DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
 import { findMissingDefiners } from "./definers";
 import { applyImportFilter, isDumpToolOutput, findUnfilteredLineNumber } from "./importFilter";
-import { loadSqlStream, StatementRejectedError } from "./load";
+import { StatementRejectedError } from "../../../lib/sqlDump/client";
+import { loadSqlStream } from "./load";
 import { createDatadirFromSql } from "./createDatadir";
-import { MISSING_DEFINER_HINT, explainSqlError } from "./sqlErrorHints";
-import { peekStreamStart, InvalidSqlFileError, decodeSqlFile } from "./sqlText";
+import { MISSING_DEFINER_HINT, explainSqlError } from "../../../lib/sqlDump/sqlErrorHints";
+import { peekStreamStart, InvalidSqlFileError, decodeSqlFile } from "../../../lib/sqlDump/sqlText";
 
 /** Recorded in the restore marker instead of a backup path. */
 const PATH = "sql";

@@ -7,7 +7,7 @@ import { createConnection } from "mysql2/promise";
 import { ByteReader } from "../archiver/byteReader";
 import { getConnectionSocket } from "../archiver/source";
 import { SQL_LOADER_ACCOUNT } from "./createDatadir";
-import { StatementRejectedError } from "./load";
+import { StatementRejectedError } from "../../../lib/sqlDump/client";
 
 /** Accepts any value that the original server accepted. */
 export const LOAD_SESSION_SETTINGS =

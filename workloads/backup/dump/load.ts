@@ -2,29 +2,8 @@
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { spawnMysqlClient, type MysqlClientConfig } from "./client";
+import { parseMysqlClientError, VERBATIM_FLAGS } from "../../../lib/sqlDump/client";
 
-/** MySQL rejected a statement. The message is MySQL's own. */
-export class StatementRejectedError extends Error {
-  constructor(
-    message: string,
-    /** The one-based line on which the statement starts, if the client reports it. */
-    readonly line?: number,
-  ) {
-    super(message);
-  }
-}
-
-/**
- * Disables all client commands except DELIMITER, so that a file cannot read other files or start programs.
- * Older clients do not know all these flags, and the 8.0 client strips comments from stored programs by
- * default.
- */
-const VERBATIM_FLAGS = [
-  "--binary-mode",
-  "--comments",
-  "--loose-skip-commands",
-  "--loose-skip-system-command",
-];
 const OUTPUT_FLAGS = ["--batch", "--skip-column-names", "--unbuffered"];
 
 /**
@@ -58,16 +37,4 @@ export async function loadSqlStream(
   } finally {
     client.kill();
   }
-}
-
-/** `ERROR 1146 (42S02) at line 3: Table 'shop.t' doesn't exist` */
-export function parseMysqlClientError(stderr: string, code: number | null): StatementRejectedError {
-  const [, number, line, message = ""] =
-    /^ERROR (\d+ \(\w+\))(?: at line (\d+))?: ([^]*)/m.exec(stderr) ?? [];
-  if (number === undefined)
-    return new StatementRejectedError(stderr || `the mysql client exited with code ${code}`);
-  return new StatementRejectedError(
-    `ERROR ${number}: ${message.trim()}`,
-    line === undefined ? undefined : Number(line),
-  );
 }

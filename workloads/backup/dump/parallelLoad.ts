@@ -7,7 +7,8 @@ import type { Readable } from "node:stream";
 import { escapeId } from "mysql2";
 import type { MysqlClientConfig } from "./client";
 import { InsertSession } from "./insertSession";
-import { loadSqlStream, StatementRejectedError } from "./load";
+import { StatementRejectedError } from "../../../lib/sqlDump/client";
+import { loadSqlStream } from "./load";
 import { splitDumpSections } from "./sections";
 import { chooseLoadSessionCount, SessionPool } from "./sessionPool";
 

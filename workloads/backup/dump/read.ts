@@ -1,10 +1,10 @@
 /** Dumps databases as SQL from which another server recreates them bit for bit. */
 import type { JobMysqld } from "../physical/mysqld";
 import { spawnMysqlClient, type MysqlClientConfig } from "./client";
-import { fillDumpSkeleton } from "./skeleton";
+import { fillDumpSkeleton } from "../../../lib/sqlDump/skeleton";
 import type { SeparateRows } from "./parallelDump";
-import { createTableRowDumper } from "./rows";
-import { readTableDefinition } from "./table";
+import { dumpTableRows, ROW_CLIENT_FLAGS, ROW_SESSION_SQL, type RowClient } from "../../../lib/sqlDump/rows";
+import { readTableDefinition } from "../../../lib/sqlDump/table";
 
 /**
  * `rows`: everything in the databases.
@@ -45,20 +45,20 @@ export async function* streamDatabaseDump<Separate = never>(
     ...["--databases", "--", ...databases],
   ]);
   client.stdin.end();
-  const rows = createTableRowDumper(clientConfig);
+  const rows = startRowClient(clientConfig);
   try {
     yield* fillDumpSkeleton<Buffer | Separate>(client.stdout as AsyncIterable<Buffer>, {
       table: (db, name) => server.inOneSession((query) => readTableDefinition(query, db, name)),
       rows(db, name, { columns }) {
         const replacement = separate?.(name, async function* () {
-          const own = createTableRowDumper(clientConfig);
+          const own = startRowClient(clientConfig);
           try {
-            yield* own.dumpTable(db, name, columns);
+            yield* dumpTableRows(own, db, name, columns);
           } finally {
             own.close();
           }
         });
-        return replacement === undefined ? rows.dumpTable(db, name, columns) : [replacement];
+        return replacement === undefined ? dumpTableRows(rows, db, name, columns) : [replacement];
       },
     });
     const { code, complaints } = await client.ended;
@@ -68,6 +68,23 @@ export async function* streamDatabaseDump<Separate = never>(
     client.kill();
     rows.close();
   }
+}
+
+/** One client dumps any number of tables, one at a time. */
+function startRowClient(server: MysqlClientConfig): RowClient & { close(): void } {
+  const client = spawnMysqlClient(server, "mysql", ROW_CLIENT_FLAGS);
+  const chunks = (client.stdout as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
+  client.stdin.write(ROW_SESSION_SQL);
+  return {
+    send: (sql) => void client.stdin.write(sql),
+    async read() {
+      const { value, done } = await chunks.next();
+      if (done !== true) return value;
+      const { code, complaints } = await client.ended;
+      throw new Error(complaints || `the mysql client exited with code ${code}`);
+    },
+    close: () => client.kill(),
+  };
 }
 
 /** ER_VIEW_INVALID. */

@@ -16,9 +16,9 @@ import { createByteRateLimiter } from "../physical/rateLimiter";
 import { readBackupParts } from "../physical/parts";
 import { assertVolumeEmpty, resolveRestoreDestination } from "../physical/target";
 import { listRestoredUserAccounts } from "../physical/restoredAccounts";
-import { createZstdDecompressor } from "../physical/zstd";
+import { createZstdDecompressor } from "../../../lib/zstd";
 import { withTemporaryDefinerPrivileges } from "./definers";
-import { StatementRejectedError } from "./load";
+import { StatementRejectedError } from "../../../lib/sqlDump/client";
 import { loadDumpInParallel, type LocalMysqlClientConfig } from "./parallelLoad";
 import { PARALLEL_LOAD_OPTIONS, SQL_LOADER_ACCOUNT, createDatadirFromSql } from "./createDatadir";
 

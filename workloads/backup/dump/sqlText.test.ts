@@ -2,10 +2,10 @@
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import { parseMysqlClientError } from "./load";
+import { parseMysqlClientError } from "../../../lib/sqlDump/client";
 import { isDumpToolOutput } from "./importFilter";
-import { explainSqlError } from "./sqlErrorHints";
-import { decodeSqlFile } from "./sqlText";
+import { explainSqlError } from "../../../lib/sqlDump/sqlErrorHints";
+import { decodeSqlFile } from "../../../lib/sqlDump/sqlText";
 
 const SQL = "-- größe\nDELIMITER $$\nSELECT 'zwölf\n';\n$$\nSELECT 1";
 

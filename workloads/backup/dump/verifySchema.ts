@@ -8,10 +8,11 @@ import { Readable } from "node:stream";
 import type { DumpFile, DumpManifest } from "../../../api/wire/backups";
 import { describeDumpFile } from "../catalog/dump";
 import type { JobMysqldOptions, JobMysqldConfig } from "../physical/mysqld";
-import { compressZstdStream, createZstdDecompressor } from "../physical/zstd";
+import { compressZstdStream, createZstdDecompressor } from "../../../lib/zstd";
 import type { MysqlClientConfig } from "./client";
-import { splitByteLines } from "./lines";
-import { loadSqlStream, StatementRejectedError } from "./load";
+import { splitByteLines } from "../../../lib/sqlDump/lines";
+import { StatementRejectedError } from "../../../lib/sqlDump/client";
+import { loadSqlStream } from "./load";
 import { SQL_LOADER_ACCOUNT, withEmptyServer } from "./createDatadir";
 import { LENIENT_SCHEMA_OPTIONS, loadDumpFilesInOrder } from "./restore";
 

@@ -13,7 +13,7 @@ import type { JobProgressTracker } from "./progress";
 import type { ByteRateLimiter } from "./rateLimiter";
 import type { StoredPhysicalBackup } from "./storedBackups";
 import { readTarEntries, unpackDataDirectory, writeDataDirectory } from "./tar";
-import { createZstdDecompressor } from "./zstd";
+import { createZstdDecompressor } from "../../../lib/zstd";
 
 export interface DownloadContext {
   readonly store: BackupObjectStore;

@@ -29,7 +29,7 @@ import {
   type DataDirectoryEntry,
   type DataFileReader,
 } from "./tar";
-import { compressZstdStream, ZSTD_LEVEL_UNCOMPRESSED } from "./zstd";
+import { compressZstdStream, ZSTD_LEVEL_UNCOMPRESSED } from "../../../lib/zstd";
 
 /** The message shares the Job's termination message with the GTID set. */
 const MAX_FALLBACK_MESSAGE_LENGTH = 500;

@@ -7,7 +7,7 @@ import { listSegmentNumbers, BinlogSegmentStore } from "../archiver/segments";
 import { verifyManifestSignature } from "../catalog/encryption";
 import { joinObjectKey } from "../catalog/layout";
 import { CorruptBackupPartError, verifyBackupParts, readBackupParts } from "../physical/parts";
-import { createZstdDecompressor } from "../physical/zstd";
+import { createZstdDecompressor } from "../../../lib/zstd";
 import type { BackupObjectStore } from "../store/store";
 import type { ArchiveHistory } from "./history";
 import { scanBinlogSegment } from "./transactions";

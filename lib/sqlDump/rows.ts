@@ -1,0 +1,86 @@
+/**
+ * Turns table rows into INSERT statements. The server formats the rows (literals.ts), and this module only
+ * groups them.
+ */
+import { quoteIdentifier } from "../../api/mysql/scopes";
+import { getErrorMessage } from "../errorMessage";
+import { buildColumnLiteralExpression, type DumpedColumn } from "./literals";
+
+/** The same size as mysqldump uses. A single row may exceed it. */
+const STATEMENT_BYTES = 2 ** 20;
+/** The line after the last row, which also terminates the statement. */
+const END = ";\n";
+/** The server returns NULL for a row that exceeds max_allowed_packet. */
+const TOO_LONG = "\nNULL\n";
+
+/** QUOTE treats bytes as text in the connection's character set, and every byte is valid in latin1. */
+export const ROW_SESSION_SQL = `SET NAMES utf8mb4;
+SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', group_concat_max_len=4294967295;
+`;
+
+export const ROW_CLIENT_FLAGS = [
+  "--batch",
+  "--raw",
+  "--skip-column-names",
+  "--quick",
+  "--unbuffered",
+  "--binary-mode",
+];
+
+/** A mysql client that was started with ROW_CLIENT_FLAGS and has been sent ROW_SESSION_SQL. */
+export interface RowClient {
+  send(sql: string): void;
+  /** Returns the next chunk of output. @throws Error if the client has exited */
+  read(): Promise<Buffer>;
+}
+
+/** @throws Error naming the table */
+export async function* dumpTableRows(
+  client: RowClient,
+  db: string,
+  name: string,
+  columns: readonly DumpedColumn[],
+): AsyncGenerator<Buffer> {
+  const row = columns.map((column) => buildColumnLiteralExpression(column)).join(",',',");
+  const table = `${quoteIdentifier(db)}.${quoteIdentifier(name)}`;
+  client.send(`SELECT CONCAT(',(',${row},')') FROM ${table};\nSELECT ';';\n`);
+  const names = columns.map((column) => quoteIdentifier(column.name)).join(",");
+  try {
+    yield* groupRowsIntoInserts(`INSERT INTO ${quoteIdentifier(name)} (${names}) VALUES `, () =>
+      client.read(),
+    );
+  } catch (error) {
+    throw new Error(`failed to dump table ${db}.${name}: ${getErrorMessage(error)}`, { cause: error });
+  }
+}
+
+/**
+ * Turns lines of the form `,(…)`, followed by a final `;`, into statements that start with `head`.
+ * @throws Error for a row that the server could not format
+ */
+export async function* groupRowsIntoInserts(
+  head: string,
+  read: () => Promise<Buffer>,
+): AsyncGenerator<Buffer> {
+  let chunk = await read();
+  while (chunk.length < END.length) chunk = Buffer.concat([chunk, await read()]);
+  if (chunk.toString("latin1") === END) return;
+  let before = Buffer.from("\n");
+  let bytes = 0;
+  yield Buffer.from(head);
+  for (let rest = chunk.subarray(1); ; rest = chunk = await read()) {
+    const all = Buffer.concat([before, chunk]);
+    if (all.includes(TOO_LONG))
+      throw new Error("a row is longer than max_allowed_packet, which can be at most 1 GiB");
+    const end = bytes + rest.length > STATEMENT_BYTES ? rest.indexOf("\n,") : -1;
+    if (end >= 0) {
+      yield Buffer.concat([rest.subarray(0, end + 1), Buffer.from(END + head)]);
+      rest = rest.subarray(end + 2);
+      bytes = 0;
+    }
+    yield rest;
+    bytes += rest.length;
+    if (all.subarray(-3).toString("latin1") === `\n${END}`) return;
+    before = all.subarray(-TOO_LONG.length);
+  }
+}

@@ -1,0 +1,86 @@
+/** Reads a table definition from which another server can create an identical table. */
+import { quoteIdentifier } from "../../api/mysql/scopes";
+import type { DumpedColumn } from "./literals";
+import { stripServerSpecificClauses } from "./portable";
+import { quoteSqlString } from "./quoted";
+
+export interface DumpedTable {
+  /** The CREATE TABLE statement. */
+  readonly definition: string;
+  /** The columns that are not generated. */
+  readonly columns: readonly DumpedColumn[];
+}
+
+type QueryFunction = (sql: string) => Promise<readonly Readonly<Record<string, unknown>>[]>;
+
+/** Results are read as bytes, because as text MySQL loses four-byte characters in expressions. */
+const SESSION =
+  "SET SESSION character_set_results=binary, time_zone='+00:00', sql_mode='', sql_quote_show_create=ON";
+
+const buildColumnsQuery = (db: string, name: string): string =>
+  `SELECT column_name name, data_type type, column_type full, character_set_name charset FROM information_schema.columns
+   WHERE table_schema = ${quoteSqlString(db)} AND table_name = ${quoteSqlString(name)} AND generation_expression = '' ORDER BY ordinal_position`;
+
+/** Needs a dedicated session. @throws Error if the server does not report the table accurately */
+export async function readTableDefinition(
+  query: QueryFunction,
+  db: string,
+  name: string,
+): Promise<DumpedTable> {
+  await query(SESSION);
+  const columns = (await query(buildColumnsQuery(db, name))).map(
+    ({ name: column, type, full, charset }): DumpedColumn => ({
+      name: String(column),
+      type: String(type),
+      fullType: String(full),
+      charset: charset === null ? undefined : String(charset),
+    }),
+  );
+  const database = quoteIdentifier(db);
+  const at = `${database}.${quoteIdentifier(name)}`;
+  const [row] = await query(`SHOW CREATE TABLE ${at}`);
+  let definition = String(row?.["Create Table"]);
+  for (const column of columns.filter(mayHaveLostCharacters)) {
+    const before = `  ${quoteIdentifier(column.name)} ${column.fullType}`;
+    if (!definition.includes(before))
+      throw new Error(
+        `cannot dump table ${db}.${name}: SHOW CREATE TABLE and information_schema disagree on the ENUM or SET values of column ${column.name}`,
+      );
+    const members = await readMembers(query, column, { at, own: `${database}.porpoise_members` });
+    const list = members.map((member) => quoteSqlString(member)).join(",");
+    definition = definition.replace(
+      before,
+      () => `  ${quoteIdentifier(column.name)} ${column.type}(${list})`,
+    );
+  }
+  return { definition: stripServerSpecificClauses(definition), columns };
+}
+
+/** MySQL prints four-byte characters in ENUM and SET members as `?`. */
+export const mayHaveLostCharacters = ({ type, fullType }: DumpedColumn): boolean =>
+  (type === "enum" || type === "set") && fullType.includes("?");
+
+export const ENUM_MEMBER_PATTERN = /'(?:[^'\\]|''|\\.)*'/gs;
+
+/** Recovers the exact members by inserting each one by its index and reading it back. */
+async function readMembers(
+  query: QueryFunction,
+  { name, type, fullType }: DumpedColumn,
+  { at, own }: { readonly at: string; /** The name for a temporary table. */ readonly own: string },
+): Promise<string[]> {
+  const column = quoteIdentifier(name);
+  const count = fullType.match(ENUM_MEMBER_PATTERN)?.length ?? 0;
+  await query(`CREATE TEMPORARY TABLE ${own} AS SELECT ${column} FROM ${at} WHERE FALSE`);
+  try {
+    const members: string[] = [];
+    for (let number = 1; number <= count; number += 1) {
+      await query(`INSERT INTO ${own} VALUES (${type === "enum" ? number : 2n ** BigInt(number - 1)})`);
+      const [row] = await query(`SELECT HEX(CONVERT(${column} USING utf8mb4)) text FROM ${own}`);
+      members.push(Buffer.from(String(row?.["text"]), "hex").toString());
+      await query(`DELETE FROM ${own}`);
+    }
+    return members;
+  } finally {
+    await query(`DROP TEMPORARY TABLE ${own}`);
+  }
+}
