@@ -1256,6 +1256,14 @@ spec:
                           - rule: self >= 1 && self <= 5
                             messageExpression: >-
                               'spec.readReplicas.instances: must be 1 to 5; got %d. Remove the pool, or add another pool.'.format([self])
+                      maxUnavailable:
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 4
+                        description: >-
+                          Number of the pool's replicas that a rolling restart or node drains may take out of service at
+                          the same time. Defaults to 1. In a pool of two or more, at least one replica keeps serving.
                       delay:
                         x-kubernetes-preserve-unknown-fields: true
                         maxLength: 20

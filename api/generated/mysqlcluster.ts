@@ -733,6 +733,8 @@ export interface MySQLClusterSpecReadReplicasItem {
   readonly name: string;
   /** Number of instances in the pool. Defaults to 1. */
   readonly instances?: number;
+  /** Number of the pool's replicas that a rolling restart or node drains may take out of service at the same time. Defaults to 1. In a pool of two or more, at least one replica keeps serving. */
+  readonly maxUnavailable?: number;
   /** Replication delay, such as 1h, which gives time to recover accidentally deleted data. A delayed pool is excluded from the Service <cluster>-replicas. Defaults to 0s. */
   readonly delay?: number | string;
   /** CPU and memory of each read replica. Defaults to spec.resources. */

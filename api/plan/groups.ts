@@ -126,6 +126,13 @@ export function findReadPool(
   return spec.readReplicas?.find((pool) => pool.name === name);
 }
 
+/**
+ * Returns how many replicas of a pool may be restarted or evicted at once. One replica always remains, because an
+ * autoscaler can shrink the pool to `maxUnavailable`.
+ */
+export const getPoolMaxUnavailable = ({ instances = 1, maxUnavailable = 1 }: ReadReplicaPoolSpec): number =>
+  Math.max(1, Math.min(maxUnavailable, instances - 1));
+
 /** Returns the fields of the spec that restart the group's members when they change. */
 export function selectGroupRestartFields(
   spec: DefaultedMySQLClusterSpec,

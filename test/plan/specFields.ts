@@ -186,6 +186,11 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
     ],
   })),
   buildCase(
+    "readReplicas[].maxUnavailable",
+    (n) => ({ readReplicas: [{ ...pool, instances: 4, maxUnavailable: n + 1 }] }),
+    { readReplicas: [{ ...pool, instances: 4 }] },
+  ),
+  buildCase(
     "readReplicas[].fields",
     (n) => ({ readReplicas: [{ ...pool, pod: pod(n), service: service(n) }] }),
     {

@@ -51,7 +51,8 @@ const pool = (name: string) =>
   fc.record(
     {
       name: fc.constant(name),
-      instances: fc.integer({ min: 1, max: 2 }),
+      instances: fc.integer({ min: 1, max: 3 }),
+      maxUnavailable: fc.constantFrom(1, 2),
       delay: fc.constantFrom("0s", "1h"),
       resources,
       pod,

@@ -47,6 +47,15 @@ describe("change plan", () => {
       ["plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)", DOWNTIME],
     ],
     [
+      "parallel restarts in a read pool, which leave one replica serving",
+      { readReplicas: [{ name: "bi", instances: 3, maxUnavailable: 3 }] },
+      { readReplicas: [{ name: "bi", instances: 3, maxUnavailable: 3, pod: { labels: { team: "bi" } } }] },
+      [
+        "plan: restart: shop-bi-2, shop-bi-1, shop-bi-0 (readReplicas[bi].pod.labels.team)",
+        "plan: parallel: up to 2 of the 3 replicas in pool bi restart at once",
+      ],
+    ],
+    [
       "a removed option",
       { config: { max_connections: 5 } },
       {},

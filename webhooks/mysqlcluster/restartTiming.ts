@@ -1,5 +1,6 @@
 /** Describes when the restarts of a plan happen, according to spec.update and spec.maintenance. */
-import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import type { DefaultedMySQLClusterSpec, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import { getPoolMaxUnavailable } from "../../api/plan/groups";
 import { findPlanStep, type ChangePlanStep, type PlanStepOfKind } from "../../api/plan/plan";
 import { isAnyWindowOpen, findNextWindow } from "../../api/plan/windows";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
@@ -15,11 +16,27 @@ export function describeRestartTiming(
 ): ValidationProblem[] {
   const restart = findPlanStep(steps, "restart");
   const policy = restart?.byHand === false ? describeUpdatePolicy(restart, spec) : [];
+  const parallel = describeParallelRestarts(restart?.byHand === false ? restart.outdated : [], spec);
   return [
+    ...parallel.map((line) => createPlanEntry(["spec", "readReplicas"], line)),
     ...(now ? describeWindowWait(steps, spec, now) : []),
     ...policy,
     ...describeManualReadOnlyChange(steps, spec),
   ];
+}
+
+/** Returns a line for each read pool in which several of the `restarted` members restart at once. */
+export function describeParallelRestarts(
+  restarted: readonly { readonly group: string }[],
+  { readReplicas = [] }: Pick<MySQLClusterSpec, "readReplicas">,
+): string[] {
+  return readReplicas.flatMap((pool) => {
+    const due = restarted.filter(({ group }) => group === pool.name).length;
+    const atOnce = Math.min(due, getPoolMaxUnavailable(pool));
+    return atOnce > 1
+      ? [`parallel: up to ${atOnce} of the ${pool.instances} replicas in pool ${pool.name} restart at once`]
+      : [];
+  });
 }
 
 const changesReadOnly = (step: ChangePlanStep): boolean => step.do === "set" && step.field === "readOnly";

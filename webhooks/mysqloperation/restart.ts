@@ -5,6 +5,7 @@ import { resourceNames } from "../../api/kinds/names";
 import { countToleratedFailures } from "../../api/plan/quorum";
 import { planRollingRestart } from "../../api/plan/rollout";
 import { estimateSwitchover } from "../common/switchoverEstimate";
+import { describeParallelRestarts } from "../mysqlcluster/restartTiming";
 import { rejectUnknownInstances, type ClusterWithMembers } from "./facts";
 import { rejectEphemeralDataLoss, rejectDeletedVolumeLoss } from "./lostVolumes";
 import { rejectIfClusterStopped, type OperationTypeRules } from "./typeRules";
@@ -53,6 +54,7 @@ function describeRestart(
     targets.some(({ kind }) => kind === "voter");
   return [
     `restart: ${shown}`,
+    ...describeParallelRestarts(targets, cluster.spec),
     ...gap,
     ...(alone ? ["write downtime: until the only instance has restarted"] : []),
   ];

@@ -1,7 +1,7 @@
 /** The PodDisruptionBudgets that preserve quorum (docs/adr/0006) and the read pools during node drains. */
 import { LABEL, buildClusterLabels } from "../../../api/kinds/labels";
-import { listDeclaredMembers } from "../../../api/kinds/members";
 import { resourceNames } from "../../../api/kinds/names";
+import { getPoolMaxUnavailable } from "../../../api/plan/groups";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import {
   buildDisruptionBudget,
@@ -46,19 +46,18 @@ function computeMinAvailable(voters: number, maxUnavailable: number): number {
   return voters < 3 ? 0 : Math.max(0, voters - maxUnavailable);
 }
 
-/** Lets a drain evict one ready replica of each pool at a time. A pool of one has no budget. */
+/** Lets drains evict as many replicas of a pool as a rolling restart would. A pool of one has no budget. */
 export function buildPoolDisruptionBudgets(cluster: DefaultedCluster): readonly DisruptionBudget[] {
   const { name } = cluster.metadata;
-  const members = listDeclaredMembers(cluster);
-  return (cluster.spec.readReplicas ?? []).flatMap(({ name: pool }) => {
-    const size = members.filter(({ group }) => group === pool).length;
+  return (cluster.spec.readReplicas ?? []).flatMap((spec) => {
+    const { name: pool, instances: size = 1 } = spec;
     if (size < 2) return [];
     const labels = { ...buildClusterLabels(name, "budget"), [LABEL.pool]: pool };
     return buildDisruptionBudget(
       cluster,
       { name: resourceNames.poolService(name, pool), labels },
       {
-        minAvailable: size - 1,
+        minAvailable: size - getPoolMaxUnavailable(spec),
         selector: {
           matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "instance", [LABEL.pool]: pool },
         },

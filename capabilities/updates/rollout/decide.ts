@@ -1,7 +1,8 @@
 /**
  * Decides the next step of a rolling restart (architecture.md, Rolling changes). Learners, the witness and
  * the replicas restart one at a time, and each has to catch up before the next. A switchover follows, and the
- * former primary restarts last. The rollout waits while a member is unavailable. Pure.
+ * former primary restarts last. The rollout waits while a member is unavailable, except that a read pool's
+ * `maxUnavailable` lets the restarts of its replicas overlap. Pure.
  */
 import { isOlderMysqlVersion } from "../../../api/mysql/versions";
 import { shouldWaitForMember, isMemberPodBlocked } from "../../core/run/podBlockers";
@@ -10,7 +11,7 @@ import { planRollingRestart, type RollingRestartPlan } from "../../core/run/rest
 import { formatPodProblem, type ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import { findPodDeletionBlocker } from "../../core/cluster/dataLossGuard";
-import { NO_ROLLOUT_PACING, findRolloutDelay, type RolloutPacing } from "./pacing";
+import { NO_ROLLOUT_PACING, canRestartAlongside, findRolloutDelay, type RolloutPacing } from "./pacing";
 
 export interface RolloutInput {
   readonly members: ClusterMembers;
@@ -60,7 +61,7 @@ function decideNext(
   input: RolloutInput,
 ): RolloutStep {
   const { outdated, steps } = restarts;
-  const { members, busy, settling, exchange } = input;
+  const { members, busy, settling, exchange, pace = NO_ROLLOUT_PACING } = input;
   const findRestartBlocker = (instance: ObservedInstance) =>
     findPodDeletionBlocker(instance, members, exchange);
   if (settling !== undefined) return wait(settling);
@@ -80,12 +81,15 @@ function decideNext(
   const requested = findImmediateRestart(candidates, restarts, members);
   if (requested)
     return requested.do === "restart" ? restart(requested.instance) : handOver(requested.instance);
-  const { broken, waitsFor: unready } = assessHealth(candidates, members);
+  const { broken, unready, waitsFor: recovery } = assessHealth(candidates, members);
   if (broken) return restart(broken);
-  if (unready !== undefined) return wait(unready);
-  const next = steps.find(({ instance }) => candidates.includes(instance));
-  if (!next || !members.leader) return wait("a primary");
-  const blocked = findRolloutDelay(next, { members, outdated }, input.pace ?? NO_ROLLOUT_PACING);
+  const next = steps.find(({ instance }) => candidates.includes(instance) && !unready.includes(instance));
+  if (!next || !members.leader) return wait(recovery ?? "a primary");
+  const blocked = findRolloutDelay(next, { members, outdated }, pace);
+  // A replica that fails to start halts the rollout, because the next one would probably fail too.
+  const canOverlap =
+    !blocked && !unready.some(isFailing) && canRestartAlongside(next.instance, unready, pace);
+  if (recovery !== undefined && !canOverlap) return wait(recovery);
   if (blocked) return { do: "wait", ...blocked };
   return next.do === "switchover" ? handOver(next.instance) : restart(next.instance);
 
@@ -111,21 +115,32 @@ const isLastToUpgradeInGroup = ({ name, member }: ObservedInstance, { all }: Clu
 function assessHealth(
   candidates: readonly ObservedInstance[],
   members: ClusterMembers,
-): { readonly broken?: ObservedInstance; readonly waitsFor?: string } {
+): {
+  readonly broken?: ObservedInstance;
+  readonly unready: readonly ObservedInstance[];
+  readonly waitsFor?: string;
+} {
   const broken = candidates.find(isBroken);
-  const unready = members.all.filter(shouldWaitForMember).flatMap((instance) => {
+  const problems = members.all.filter(shouldWaitForMember).flatMap((instance) => {
     if (instance === broken) return [];
     const why =
       members.findHealthProblem(instance) ??
       (candidates.includes(instance) ? undefined : describeSidecarProblem(instance));
-    return why === undefined ? [] : [`${instance.name} to become ready (${why}${suggestRebuild(instance)})`];
+    return why === undefined ? [] : [{ instance, why }];
   });
+  const unready = problems.map(({ instance }) => instance);
   // The broken instance's agent still votes. While another member is down, the primary may depend on that
   // vote.
   if (broken && (unready.length === 0 || !members.leader || members.canTolerateLossOf(broken)))
-    return { broken };
-  return unready.length > 0 ? { waitsFor: unready.join(" and ") } : {};
+    return { broken, unready };
+  const waitsFor = problems
+    .map(({ instance, why }) => `${instance.name} to become ready (${why}${suggestRebuild(instance)})`)
+    .join(" and ");
+  return unready.length > 0 ? { unready, waitsFor } : { unready };
 }
+
+const isFailing = (instance: ObservedInstance): boolean =>
+  instance.pod?.trouble !== undefined || instance.refused !== undefined || isBroken(instance);
 
 /**
  * A sidecar that fails in an updated pod would also fail in the others, so it halts the rollout. Outdated

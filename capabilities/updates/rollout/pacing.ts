@@ -15,6 +15,8 @@ export interface RolloutPacing {
   readonly canary: number;
   readonly settleMs: number;
   readonly primary: "switchover" | "manual";
+  /** How many replicas of each read pool may be unavailable at once. Defaults to 1. */
+  readonly maxUnavailableByPool?: ReadonlyMap<string, number>;
   /** When the current change was first observed (RFC 3339). Absent until that is stored in the status. */
   readonly since?: string;
   /**
@@ -36,7 +38,17 @@ export interface RolloutDelay {
 
 type PlannedStep = RollingRestartPlan["steps"][number];
 
-/** Called when every member is ready. Returns undefined if the step may proceed. */
+/** Only read replicas of the same pool overlap. A voter or witness restarts only while all members are available. */
+export function canRestartAlongside(
+  { kind, group }: ObservedInstance,
+  unavailable: readonly ObservedInstance[],
+  { maxUnavailableByPool }: RolloutPacing,
+): boolean {
+  const limit = kind === "learner" ? (maxUnavailableByPool?.get(group) ?? 1) : 1;
+  return unavailable.length < limit && unavailable.every((one) => one.group === group);
+}
+
+/** Called when the members' health allows the step. Returns undefined if the step may proceed. */
 export function findRolloutDelay(
   next: PlannedStep,
   {
@@ -50,10 +62,10 @@ export function findRolloutDelay(
   if (dirty !== undefined) return { waitsFor: dirty };
   const unsettled = all
     .filter(shouldWaitForMember)
-    .find((one) => measureReadyMs(one, pace.now) < pace.settleMs);
-  if (unsettled)
+    .filter((one) => (members.findHealthProblem(one) ? 0 : measureReadyMs(one, pace.now)) < pace.settleMs);
+  if (!canRestartAlongside(next.instance, unsettled, pace))
     return {
-      waitsFor: `${unsettled.name} to stay ready for ${formatDuration(pace.settleMs)} (update.settle)`,
+      waitsFor: `${unsettled[0]?.name} to stay ready for ${formatDuration(pace.settleMs)} (update.settle)`,
     };
   if (next.instance.target?.restart !== undefined) return undefined;
   if (pace.window !== undefined) return { waitsFor: pace.window, isWindow: true };
@@ -71,7 +83,7 @@ function measureReadyMs({ pod }: ObservedInstance, now: number): number {
 
 /**
  * A canary is any up-to-date pod that was created since the change, including one replaced by a node drain. A
- * pod that is outdated again after a further change does not count.
+ * pod that is outdated again after a further change does not count, and one that is being replaced does.
  */
 function findCanaryDelay(
   all: readonly ObservedInstance[],
@@ -80,8 +92,10 @@ function findCanaryDelay(
 ): RolloutDelay | undefined {
   if (canary === 0) return undefined;
   if (since === undefined) return { waitsFor: "the start of the rollout to be recorded" };
+  const isUpdated = (one: ObservedInstance): boolean =>
+    !outdated.has(one) && Date.parse(one.pod?.createdAt ?? "") >= Date.parse(since);
   const canaries = all.filter(
-    (one) => !outdated.has(one) && Date.parse(one.pod?.createdAt ?? "") >= Date.parse(since),
+    (one) => isUpdated(one) || (shouldWaitForMember(one) && one.pod?.terminating !== false),
   );
   if (canaries.length < canary) return undefined;
   const names = canaries.map(({ name }) => name).join(", ");

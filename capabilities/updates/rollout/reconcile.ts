@@ -1,5 +1,6 @@
 /** Executes at most one step of a rolling restart or an agent update per reconciliation. */
 import { resourceNames } from "../../../api/kinds/names";
+import { getPoolMaxUnavailable } from "../../../api/plan/groups";
 import type { ReconcileContext } from "../../core/run/context";
 import { describePendingDisruption } from "../../core/run/pendingEffects";
 import { describeScalingWait } from "../../core/run/status/scaling";
@@ -64,7 +65,16 @@ const toWaitResult = ({
 function readPacing({ cluster, now, observed }: ReconcileContext): RolloutPacing {
   const { canary, settle, primary } = cluster.spec.update;
   const since = getRolloutStart(cluster);
-  const own = { canary, primary, settleMs: parseDurationMs(settle), now: now.getTime() };
+  const maxUnavailableByPool = new Map(
+    cluster.spec.readReplicas?.map((pool) => [pool.name, getPoolMaxUnavailable(pool)]),
+  );
+  const own = {
+    canary,
+    primary,
+    maxUnavailableByPool,
+    settleMs: parseDurationMs(settle),
+    now: now.getTime(),
+  };
   const window = observed.operation?.awaitsRollout ? undefined : describeRestartWindowWait(cluster, now);
   return { ...own, ...(since !== undefined && { since }), ...(window !== undefined && { window }) };
 }
