@@ -31,7 +31,7 @@ test("each kind has one mutating and two validating Pepr bindings, in the capabi
     `${owner} validate CREATEORUPDATE`,
     `${owner} validate DELETE`,
   ]);
-  expect(actual.sort()).toEqual(expected.sort());
+  expect(actual.sort()).toEqual([...expected, "core Scale validate UPDATE"].sort());
 });
 
 test("the capabilities watch exactly the kinds that the controller has permission to watch", () => {

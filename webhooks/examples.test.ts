@@ -26,10 +26,11 @@ function findUnknownFields(value: unknown, schema: CrdSchema | undefined, at: st
   );
 }
 
-test.each(examples)("example %s is admitted without errors or warnings", (file) => {
+test.each(examples)("example %s is admitted without errors or advice", (file) => {
   for (const object of loadAll(readFileSync(path.join(ROOT, "examples", file), "utf8")) as MySQLCluster[]) {
     if (object.kind !== "MySQLCluster") continue;
     expect(findUnknownFields(object.spec, getCrdSchema(crd).properties?.["spec"], "spec")).toEqual([]);
-    expect(validateCluster({ ...object, spec: object.spec ?? {} })).toEqual([]);
+    const problems = validateCluster({ ...object, spec: object.spec ?? {} });
+    expect(problems.filter(({ severity }) => severity !== "plan")).toEqual([]);
   }
 });

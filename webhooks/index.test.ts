@@ -5,8 +5,19 @@ import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
 import type { PorpoiseResource } from "../api/kinds/object";
 import type { MySQLClusterKind } from "../kinds";
 import { ADMISSION_RULES_BY_KIND } from "../test/kit/controller/admissions";
-import { createDeletionHandler, createValidationHandler, createMutationHandler } from "./index";
+import {
+  admissionLookups,
+  createDeletionHandler,
+  createValidationHandler,
+  createMutationHandler,
+} from "./index";
 import { buildShopCluster } from "../test/samples/webhookCluster";
+
+// The namespace has no policy, and no other object can be read.
+admissionLookups.source = {
+  ...admissionLookups.source,
+  get: async (kind) => (kind === "Namespace" ? null : undefined),
+};
 
 type AdmissionRequest = ConstructorParameters<typeof PeprValidateRequest<MySQLClusterKind>>[0];
 

@@ -1,13 +1,14 @@
 /**
- * Connects a kind's admission rules to Pepr. Requests for subresources never reach the webhooks, so the rules
- * for /scale are CEL expressions in the CRD.
+ * Connects a kind's admission rules to Pepr. Requests for /scale reach the webhooks only for the production
+ * policy, so their other rules are CEL expressions in the CRD.
  */
-import type { Capability, PeprMutateRequest, PeprValidateRequest, a } from "pepr";
+import { a, type Capability, type PeprMutateRequest, type PeprValidateRequest } from "pepr";
 import type { PorpoiseResource, ClusterRef } from "../api/kinds/object";
 import { PEPR_KIND_CLASSES, type PorpoiseKindName } from "../kinds";
 import { runAdmissionReview, type AdmissionDecision } from "./decision";
 import type { AdmissionHandlers } from "./common/admission";
 import { createReaderWithDeadline, type AdmissionDataSource } from "./common/reader";
+import { reviewScalePolicy, type Scale } from "./policy/review";
 
 const rejectLookup = () => Promise.reject(new Error("the Kubernetes client is not configured yet"));
 /** The source from which admission rules read other objects. `startModule` connects it to the API server. */
@@ -24,6 +25,21 @@ export function bindAdmission({ When }: Capability, kind: PorpoiseKindName, rule
   mutated.Mutate(createMutationHandler(rules));
   When(model).IsCreatedOrUpdated().Validate(createValidationHandler(rules));
   When(model).IsDeleted().Validate(createDeletionHandler(rules));
+}
+
+/**
+ * Registers the webhook for `kubectl scale`. Pepr uses a binding's group both in the webhook's rule, which it
+ * generates during the build, and to filter requests. For this subresource, the two groups differ.
+ */
+export function bindClusterScaleAdmission({ When }: Capability, isBuild: boolean): void {
+  const group = isBuild ? "porpoise.dev" : "autoscaling";
+  When(a.GenericKind, { group, version: "v1", kind: "Scale", plural: "mysqlclusters/scale" })
+    .IsUpdated()
+    .Validate(async (request) => {
+      const [next, previous] = [request.Raw, request.OldResource] as unknown as [Scale, Scale];
+      const reader = createReaderWithDeadline(admissionLookups.source);
+      return respond(request, await runAdmissionReview(() => reviewScalePolicy(next, previous, reader)));
+    });
 }
 
 /** The handler sets the finalizer, the cluster label and the annotations that only admission may write. */

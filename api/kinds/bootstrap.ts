@@ -1,5 +1,6 @@
 /** Determines where a new cluster's initial data comes from. Pure. */
-import type { MySQLClusterSpec } from "./mysqlcluster";
+import { ANNOTATION } from "./labels";
+import type { MySQLCluster, MySQLClusterSpec } from "./mysqlcluster";
 import { replicatesFromExternalServer, type ReplicationSourceSpec } from "./externalSource";
 import { usesEphemeralStorage } from "./ephemeralStorage";
 
@@ -23,6 +24,13 @@ export function getExternalSourceSpec(spec: Spec): ReplicationSourceSpec | undef
   if (!bootstrapsFromExternalServer(spec)) return undefined;
   return replicatesFromExternalServer(spec) ? spec.replicaOf : spec.bootstrap?.clone;
 }
+
+/** Returns true if the cluster only checks an external server, and so runs no instances. */
+export const isMigrationCheck = ({ metadata, spec }: Pick<MySQLCluster, "metadata" | "spec">): boolean =>
+  getExternalSourceSpec(spec)?.checkOnly === true &&
+  spec.bootstrap?.restore === undefined &&
+  spec.storage?.dataSource === undefined &&
+  metadata.annotations?.[ANNOTATION.initialised] !== "true";
 
 /**
  * Returns true if the initial data is cloned from another cluster, which is the default for a replica

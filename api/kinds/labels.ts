@@ -27,6 +27,8 @@ export const LABEL = {
   claim: "porpoise.dev/claim",
   /** On a ConfigMap that holds a program bundle: the bundle's name (api/wire/packages.ts). */
   package: "porpoise.dev/package",
+  /** On a Namespace: the mode of the production policy, "warn" or "enforce". */
+  policy: "porpoise.dev/policy",
 } as const;
 
 export const ANNOTATION = {
@@ -34,6 +36,8 @@ export const ANNOTATION = {
   allowedMemoryLimit: "porpoise.dev/allowed-memory-limit",
   allow: "porpoise.dev/allow",
   quiet: "porpoise.dev/quiet",
+  /** On a Namespace: the rules of the production policy that do not apply (api/policy/namespacePolicy.ts). */
+  policyExemptions: "porpoise.dev/policy-exemptions",
   /** "true" on a MySQLCluster: the controller does not probe its primary Service. */
   skipPrimaryProbe: "porpoise.dev/skip-primary-probe",
   requestedBy: "porpoise.dev/requested-by",

@@ -1,4 +1,5 @@
 /** Configures which requests the API server sends to the webhooks. */
+import { MIN_PRODUCTION_VOTERS } from "../../api/policy/rules";
 import {
   WEBHOOK_API_PATH,
   OPERATOR_NAMESPACE,
@@ -13,6 +14,12 @@ interface Webhook {
   readonly matchConditions?: readonly object[];
 }
 
+/** A deletion can be deferred indefinitely, so the production policy still applies to the rest of the spec. */
+const CHANGES_CLUSTER_SETTINGS = [
+  "request.kind.kind == 'MySQLCluster' && [object.spec, oldObject.spec].exists(spec, spec.exists(field,",
+  "field != 'deletion' && object.spec[?field] != oldObject.spec[?field]))",
+].join(" ");
+
 /**
  * Exempts requests that would never be rejected, so that they succeed even when no admission pod responds
  * (failurePolicy is Fail). An object that is being deleted must be able to lose its finalizers or its
@@ -22,7 +29,11 @@ interface Webhook {
 const MATCH_CONDITIONS = [
   {
     name: "not-being-deleted",
-    expression: "request.operation != 'UPDATE' || !has(oldObject.metadata.deletionTimestamp)",
+    expression: `request.operation != 'UPDATE' || !has(oldObject.metadata.deletionTimestamp) || (${CHANGES_CLUSTER_SETTINGS})`,
+  },
+  {
+    name: "not-a-harmless-scale-request",
+    expression: `request.kind.kind != 'Scale' || (object.spec.?replicas.orValue(0) < ${MIN_PRODUCTION_VOTERS} && object.spec.?replicas.orValue(0) < oldObject.spec.?replicas.orValue(0))`,
   },
   {
     name: "not-the-controllers-own",

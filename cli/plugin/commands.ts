@@ -1,5 +1,6 @@
 /** The plugin's commands, in the order in which the help lists them. */
 import type { CliCommand } from "./framework/command";
+import { auditCommand } from "./commands/audit";
 import { backupCommand } from "./commands/backup";
 import { cancelCommand } from "./commands/cancel";
 import { completionCandidatesCommand, completionCommand } from "./commands/completion";
@@ -36,6 +37,7 @@ import { versionCommand } from "./commands/version";
 
 const INSPECTION_COMMANDS: readonly CliCommand[] = [
   statusCommand,
+  auditCommand,
   sqlCommand,
   topCommand,
   sessionsCommand,

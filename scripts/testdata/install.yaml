@@ -718,7 +718,9 @@ webhooks:
     timeoutSeconds: 10
     matchConditions:
       - name: not-being-deleted
-        expression: request.operation != 'UPDATE' || !has(oldObject.metadata.deletionTimestamp)
+        expression: request.operation != 'UPDATE' || !has(oldObject.metadata.deletionTimestamp) || (request.kind.kind == 'MySQLCluster' && [object.spec, oldObject.spec].exists(spec, spec.exists(field, field != 'deletion' && object.spec[?field] != oldObject.spec[?field])))
+      - name: not-a-harmless-scale-request
+        expression: request.kind.kind != 'Scale' || (object.spec.?replicas.orValue(0) < 3 && object.spec.?replicas.orValue(0) < oldObject.spec.?replicas.orValue(0))
       - name: not-the-controllers-own
         expression: request.operation == 'CREATE' || request.userInfo.username != 'system:serviceaccount:pepr-system:pepr-porpoise-watcher'
 ---
@@ -769,6 +771,8 @@ webhooks:
     timeoutSeconds: 10
     matchConditions:
       - name: not-being-deleted
-        expression: request.operation != 'UPDATE' || !has(oldObject.metadata.deletionTimestamp)
+        expression: request.operation != 'UPDATE' || !has(oldObject.metadata.deletionTimestamp) || (request.kind.kind == 'MySQLCluster' && [object.spec, oldObject.spec].exists(spec, spec.exists(field, field != 'deletion' && object.spec[?field] != oldObject.spec[?field])))
+      - name: not-a-harmless-scale-request
+        expression: request.kind.kind != 'Scale' || (object.spec.?replicas.orValue(0) < 3 && object.spec.?replicas.orValue(0) < oldObject.spec.?replicas.orValue(0))
       - name: not-the-controllers-own
         expression: request.operation == 'CREATE' || request.userInfo.username != 'system:serviceaccount:pepr-system:pepr-porpoise-watcher'

@@ -60,6 +60,7 @@ import * as samples from "./corpus";
 import { checkDifferentialStreams, generateDifferentialSeed } from "./differentials";
 import { checkRedaction, corruptLoggedChanges, listAllTransactions } from "./transactionSearch";
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
+import { checkNamespacePolicy, POLICY_EXEMPTION_CORPUS } from "./namespacePolicy";
 import { checkTableName, TABLE_NAME_CORPUS } from "./tableNames";
 import { checkReplicatedStatement, REPLICATED_STATEMENT_CORPUS } from "./replicatedStatements";
 
@@ -298,6 +299,11 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     name: "moments",
     generateInput: createByteMutator(samples.TIMESTAMP_CORPUS),
     read: asText(checkTimestamp),
+  },
+  {
+    name: "policy-exemptions",
+    generateInput: createByteMutator(POLICY_EXEMPTION_CORPUS),
+    read: asText(checkNamespacePolicy),
   },
   { name: "table-names", generateInput: createByteMutator(TABLE_NAME_CORPUS), read: asText(checkTableName) },
   { name: "binary-logs", generateInput: createByteMutator(samples.BINLOG_CORPUS), read: checkBinlogFile },

@@ -1,9 +1,11 @@
 /**
  * Reads the Kubernetes objects that the rules need, which are called facts. A fact that cannot be read in
  * time is `undefined` and never causes a rejection (architecture.md, The API), because the controller runs
- * the rules again.
+ * the rules again. The exception is the Namespace, because only admission applies the production policy.
  */
+import type { KubernetesMetadata } from "../../api/kinds/metadata";
 import type { ApprovalKeyProvider } from "../../api/wire/signedApprovals";
+import { getErrorMessage } from "../../lib/errorMessage";
 
 /** The author of a request, as the API server authenticated them. */
 export interface UserInfo {
@@ -31,10 +33,13 @@ export type AdmissionReadableKind =
   | "MySQLRestore"
   | "MySQLOperation"
   | "ConfigMap"
+  | "Namespace"
   | "StorageClass";
 
 /** Null if the object does not exist, and undefined if it could not be read. */
 export type LookupResult<T> = T | null | undefined;
+
+export type NamespaceLookup = { readonly metadata: KubernetesMetadata } | { readonly failure: string };
 
 export interface AdmissionReader extends Approver {
   /** Reads one object. `namespace` is undefined for a cluster-scoped kind. */
@@ -50,6 +55,7 @@ export interface AdmissionReader extends Approver {
   ): Promise<readonly T[] | undefined>;
   /** Returns the version that the API server reports. */
   version?(): Promise<KubernetesVersion | undefined>;
+  readNamespace?(name: string): Promise<NamespaceLookup>;
 }
 
 /** The response of /version. `minor` is "34" or, on some clouds, "34+". */
@@ -72,17 +78,22 @@ export interface AdmissionDataSource extends Approver {
 
 /** Time limit for all reads of one request. Kubernetes waits 10 s (webhookTimeout in package.json). */
 export const ADMISSION_READ_TIMEOUT_MS = 2_000;
+/** A Namespace that cannot be read can cause a rejection, so this read gets most of the available time. */
+const NAMESPACE_READ_TIMEOUT_MS = 8_000;
 
 /** Creates a reader for one request. Reads that are unfinished `timeoutMs` later return undefined. */
 export function createReaderWithDeadline(
   source: AdmissionDataSource,
   timeoutMs = ADMISSION_READ_TIMEOUT_MS,
 ): AdmissionReader {
-  const deadlineMs = performance.now() + timeoutMs;
-  const readBeforeDeadline = async <T>(read: () => Promise<unknown>): Promise<T | undefined> => {
+  const startMs = performance.now();
+  const readBeforeDeadline = async <T>(
+    read: () => Promise<unknown>,
+    limitMs = timeoutMs,
+  ): Promise<T | undefined> => {
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<undefined>((resolve) => {
-      timer = setTimeout(() => resolve(undefined), Math.max(0, deadlineMs - performance.now()));
+      timer = setTimeout(() => resolve(undefined), Math.max(0, startMs + limitMs - performance.now()));
     });
     try {
       return (await Promise.race([read(), timeout])) as T | undefined;
@@ -92,7 +103,16 @@ export function createReaderWithDeadline(
       clearTimeout(timer);
     }
   };
+  const lookUpNamespace = (name: string): Promise<unknown> =>
+    source.get("Namespace", undefined, name).then(
+      (namespace) => namespace ?? { metadata: { name } },
+      (error: unknown) => ({ failure: getErrorMessage(error) }),
+    );
   return {
+    readNamespace: async (name) =>
+      (await readBeforeDeadline<NamespaceLookup>(() => lookUpNamespace(name), NAMESPACE_READ_TIMEOUT_MS)) ?? {
+        failure: "the API server did not respond in time",
+      },
     get: (kind, namespace, name) => readBeforeDeadline(() => source.get(kind, namespace, name)),
     list: (kind, namespace, ...cluster) => readBeforeDeadline(() => source.list(kind, namespace, ...cluster)),
     version: () => readBeforeDeadline(async () => source.version?.()),

@@ -48,6 +48,12 @@ export const ADMISSION_PERMISSIONS: readonly RbacPermission[] = [
     why: "recognises an operation, backup or restore from Git that has already run",
   },
   {
+    apiVersion: "v1",
+    kinds: ["Namespace"],
+    verbs: ["get"],
+    why: "reads the mode and the exemptions of the production policy",
+  },
+  {
     apiVersion: REVIEW.apiVersion,
     kinds: [REVIEW.kind],
     verbs: ["create"],
@@ -82,7 +88,7 @@ const MAX_LIST_ITEMS = 500;
 const MAX_RESPONSE_BYTES = { list: 2 ** 20, object: 2 ** 18 } as const;
 
 const locateKind = (kind: string, namespace: string | undefined): KindLocation => ({
-  apiVersion: { StorageClass: "storage.k8s.io/v1", ConfigMap: "v1" }[kind] ?? API_VERSION,
+  apiVersion: { StorageClass: "storage.k8s.io/v1", ConfigMap: "v1", Namespace: "v1" }[kind] ?? API_VERSION,
   kind,
   ...(namespace !== undefined && { namespace }),
 });

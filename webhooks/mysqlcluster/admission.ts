@@ -5,6 +5,7 @@ import { readPinnedMysqlRepository, COMPONENT_IMAGES } from "../../api/mysql/ima
 import type { AdmissionHandlers } from "../common/admission";
 import { listResourcesForCluster } from "../common/cluster";
 import { warnGitOpsConflicts } from "../common/fieldManagers";
+import { mergePolicyProblems, reviewClusterPolicy } from "../policy/review";
 import { buildClusterMetadataDefaults } from "./defaults";
 import { reviewClusterDeletion } from "./deletion";
 import { readClusterAdmissionFacts } from "./facts";
@@ -29,14 +30,16 @@ export const clusterAdmission: AdmissionHandlers = {
       process.env[COMPONENT_IMAGES.engine.variable] ?? readPinnedMysqlRepository(before ?? after);
     const mysqlImage = engine ?? COMPONENT_IMAGES.engine.standard;
     const known = { isDryRun, now: new Date(), mysqlImage };
-    const facts = { ...(await readClusterAdmissionFacts(after, before, reader)), ...known };
-    const problems = reviewClusterChange(after, before, facts);
-    return [
+    const [facts, policy] = await Promise.all([
+      readClusterAdmissionFacts(after, before, reader),
+      reviewClusterPolicy(after, before, reader),
+    ]);
+    return mergePolicyProblems(policy, [
       ...validateWriterRoleAnnotations(after, before),
       ...validateApprovalRenewal(after, before, reader),
       ...warnGitOpsConflicts(after, before),
-      ...problems,
-    ];
+      ...reviewClusterChange(after, before, { ...facts, ...known }),
+    ]);
   },
   reviewDeletion: async (object, reader, user) => {
     if (user === NAMESPACE_CONTROLLER) return [];

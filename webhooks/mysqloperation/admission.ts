@@ -1,20 +1,33 @@
 /** Admission handlers for MySQLOperation. */
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
+import type { ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionDefinition } from "../common/admission";
 import { restrictToAllowedNamespaces } from "../common/cluster";
+import { mergePolicyProblems, reviewOperationPolicy } from "../policy/review";
 import { isNewOperation, readOperationAdmissionFacts, type OperationAdmissionFacts } from "./facts";
 import { reviewOperation } from "./validate";
 
-const unrestricted: AdmissionDefinition<MySQLOperation, OperationAdmissionFacts> = {
+type Facts = OperationAdmissionFacts & { readonly policy?: readonly ValidationProblem[] };
+
+const unrestricted: AdmissionDefinition<MySQLOperation, Facts> = {
   hasFinalizer: false,
   isAct: true,
-  rules: [({ next, previous, facts }) => reviewOperation(next, previous, facts)],
-  readFacts: readOperationAdmissionFacts,
+  rules: [
+    ({ next, previous, facts }) =>
+      mergePolicyProblems(facts.policy ?? [], reviewOperation(next, previous, facts)),
+  ],
+  readFacts: async (change, reader) => {
+    const [facts, policy] = await Promise.all([
+      readOperationAdmissionFacts(change, reader),
+      change.previous ? [] : reviewOperationPolicy(change.next, reader),
+    ]);
+    return { ...facts, policy };
+  },
 };
 const restricted = restrictToAllowedNamespaces(unrestricted);
 
 /** An existing operation can be cancelled even if the cluster no longer allows its namespace. */
-export const operationAdmission = createAdmissionHandlers<MySQLOperation, OperationAdmissionFacts>({
+export const operationAdmission = createAdmissionHandlers<MySQLOperation, Facts>({
   ...restricted,
   rules: [
     (change) => (isNewOperation(change) ? restricted : unrestricted).rules.flatMap((rule) => rule(change)),

@@ -1,7 +1,7 @@
 /** Turns a capability's definition into a Pepr capability with its admission bindings. */
 import { Capability } from "pepr";
 import { MySQLClusterKind, type PorpoiseKindName } from "../../../kinds";
-import { bindAdmission } from "../../../webhooks";
+import { bindAdmission, bindClusterScaleAdmission } from "../../../webhooks";
 import type { CapabilityDefinition } from "../../capability";
 
 /** `pepr build` executes the module to collect its bindings. */
@@ -11,6 +11,7 @@ export function createPeprCapability({ name, description, admits = {} }: Capabil
   const capability = new Capability({ name, description });
   for (const [kind, rules] of Object.entries(admits))
     bindAdmission(capability, kind as PorpoiseKindName, rules);
+  if (admits.MySQLCluster) bindClusterScaleAdmission(capability, isPeprBuild());
   // Pepr generates the controller's Deployment only if the module has a watch binding. At run time the binding
   // must not exist, because Pepr's watches have no memory limit (ADR 0003).
   if (isPeprBuild() && admits.MySQLCluster)

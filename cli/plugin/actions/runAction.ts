@@ -31,6 +31,8 @@ export const ACTION_FLAGS = {
 
 export interface ResourceAction<T extends KubeObject> extends CompletionWaitOptions<T> {
   readonly object: T;
+  /** Objects that are created after `object`. The action does not wait for them. */
+  readonly dependents?: readonly KubeObject[];
   readonly cancel: string;
   /** Returns the next steps to print after success. */
   readonly next?: (object: T) => readonly string[];
@@ -42,12 +44,13 @@ export async function createResourceAndWait<T extends KubeObject>(
   action: ResourceAction<T>,
 ): Promise<CliExitCode> {
   const { switches, output } = call;
-  if (switches["dry-run"]) return printDryRun(call, action.object);
+  if (switches["dry-run"]) return printDryRun(call, action.object, action.dependents);
   const { api } = await call.connect();
   await printKubeContextOnce(call);
   const created = await api.create(action.object);
   const name = describeObjectRef(toObjectRef(action.object));
   if (!created) throw new CliError(`${name} already exists; nothing was changed`);
+  for (const dependent of action.dependents ?? []) await createDependent(call, dependent, name);
   if (switches["no-wait"]) {
     output.show(created, () => [`${name} created. To cancel it, run: ${action.cancel}`]);
     return CLI_EXIT_CODES.done;
@@ -65,21 +68,47 @@ export async function createResourceAndWait<T extends KubeObject>(
   return CLI_EXIT_CODES.done;
 }
 
+async function createDependent(
+  call: CommandInvocation<typeof ACTION_FLAGS>,
+  object: KubeObject,
+  owner: string,
+): Promise<void> {
+  const name = describeObjectRef(toObjectRef(object));
+  const created = await (await call.connect()).api.create(object).catch((error: unknown) => {
+    const { message, exit } = toCliError(error);
+    throw new CliError(
+      `${owner} was created, but ${name} was not: ${message}. To print all objects, repeat the command with --dry-run=client.`,
+      exit,
+    );
+  });
+  call.output.printNotice(
+    created ? `${name} created.` : `warning: ${name} already exists and was not changed`,
+  );
+}
+
 /**
- * Prints the object on standard output, and admission's warnings on standard error. `--dry-run=server` needs
+ * Prints the objects on standard output, and admission's warnings on standard error. `--dry-run=server` needs
  * the API server's approval, `--dry-run=client` does not ask for it, and a bare `--dry-run` asks if it can.
  */
 export async function printDryRun(
   call: CommandInvocation<typeof DRY_RUN_FLAG>,
   object: KubeObject,
+  dependents: readonly KubeObject[] = [],
 ): Promise<CliExitCode> {
   const mode = call.switches["dry-run"];
-  const shown =
-    mode === "server" ? withoutManagedFields(await (await call.connect()).api.dryRunCreate(object)) : object;
+  const submit = async (): Promise<object[]> => {
+    const { api } = await call.connect();
+    const accepted: object[] = [];
+    for (const one of [object, ...dependents])
+      accepted.push(withoutManagedFields(await api.dryRunCreate(one)));
+    return accepted;
+  };
+  const all = mode === "server" ? await submit() : [object, ...dependents];
+  const shown = dependents.length > 0 ? all : (all[0] ?? object);
   call.output.show(shown, () => formatYamlDocuments(shown).trimEnd().split("\n"));
   if (mode === "server" || mode === "client") return CLI_EXIT_CODES.done;
   try {
-    await (await call.connect()).api.dryRunCreate(object);
+    await submit();
   } catch (error) {
     // Generating a manifest must work without a Kubernetes cluster and without write permissions.
     if (!isApiServerUnavailable(error) && !isForbiddenError(error) && !isUnconfigured(error)) throw error;

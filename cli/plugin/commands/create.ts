@@ -9,6 +9,7 @@ import {
   type CreateClusterAnswers,
   type CreateClusterField,
 } from "../create/cluster";
+import { buildProductionObjects, parseProductionFlags, PRODUCTION_FLAGS } from "../create/production";
 import { parseDurationFlagMs } from "../framework/commandLine";
 import { CLI_EXIT_CODES } from "../framework/errors";
 import { defineCommand, type CommandInvocation } from "../framework/command";
@@ -49,6 +50,7 @@ const FLAGS = {
     defaultText: CREATE_CLUSTER_PROMPTS.database.defaultValue,
     help: "Name of the initial database.",
   },
+  ...PRODUCTION_FLAGS,
   timeout: {
     type: "string",
     value: "DURATION",
@@ -75,24 +77,36 @@ kubectl porpoise create
 # Create the cluster shop with the default settings
 kubectl porpoise create shop --yes
 # Write a manifest without creating the cluster
-kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml`,
+kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml
+# Write a manifest that meets the production checklist
+kubectl porpoise create shop --production --store=s3://shop-mysql --store-region=eu-west-1 --dry-run > shop.yaml`,
   async run(call) {
+    const production = parseProductionFlags(call.switches);
     // Report a missing kubeconfig before the user has answered all the prompts.
     const where = await resolveNamespace(call);
     const answers = await collectAnswers(call);
     if (!answers) return CLI_EXIT_CODES.interrupted;
     const { timeout, "storage-class": storageClass } = call.switches;
     const limitMs = timeout === undefined ? undefined : parseDurationFlagMs("timeout", timeout);
-    const object = buildClusterFromAnswers(answers, where, storageClass);
+    const basic = buildClusterFromAnswers(answers, where, storageClass);
+    const [object, ...dependents] = production ? buildProductionObjects(basic, answers, production) : [basic];
     const { name, namespace } = object.metadata;
+    const secret = production ? `${name}-api-mysql` : resourceNames.appSecret(name);
     return createResourceAndWait(call, {
       object,
+      dependents,
       getProgress: getClusterCreationProgress,
       limitMs,
       cancel: formatKubectlDelete(object.kind, object.metadata),
       next: () => [
-        `Applications connect to ${resourceNames.service(name)}.${namespace}.svc:3306 with the credentials in Secret ${resourceNames.appSecret(name)}`,
+        `Applications connect to ${resourceNames.service(name)}.${namespace}.svc:3306 with the credentials in Secret ${secret}`,
         `To open a MySQL client, run: kubectl porpoise sql ${name} -n ${namespace}`,
+        ...(production
+          ? [
+              `Backups need the store's credentials in Secret ${object.spec.backup?.stores?.[0]?.secretName}`,
+              `After the first backup and restore test, run: kubectl porpoise audit ${name} -n ${namespace}`,
+            ]
+          : []),
       ],
     });
   },

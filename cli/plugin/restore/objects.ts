@@ -15,6 +15,7 @@ import {
   type ActionProgress,
 } from "../actions/progress";
 import type { PointInTimeTarget } from "./backups";
+import { selectProductionFields } from "./productionFields";
 
 export interface BackupAndRecoveryTarget {
   readonly backup: string;
@@ -82,7 +83,11 @@ export function buildRestoredCluster(
     apiVersion: API_VERSION,
     kind: MYSQLCLUSTER_KIND,
     metadata: { name, namespace: source.metadata.namespace },
-    spec: { ...spec, bootstrap: { restore: buildSourceFields(origin) } },
+    spec: {
+      ...spec,
+      ...selectProductionFields(source.spec),
+      bootstrap: { restore: buildSourceFields(origin) },
+    },
   };
 }
 

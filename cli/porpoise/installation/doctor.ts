@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { LABEL } from "../../../api/kinds/labels";
+import { isPolicyDenial } from "../../../api/policy/namespacePolicy";
 import { HttpKubeClient } from "../../../lib/kube/client";
 import type { KubeObject } from "../../../lib/kube/objects";
 import {
@@ -66,7 +67,8 @@ async function dryRunTestCluster(
       reason: "the API server did not call the admission webhooks; check that Porpoise is installed",
     };
   } catch (error) {
-    if (error instanceof KubeError) return error;
+    // A denial by the production policy also shows that the webhooks work.
+    if (error instanceof KubeError) return isPolicyDenial(error.reason) ? undefined : error;
     throw error;
   }
 }

@@ -1,0 +1,216 @@
+/**
+ * The rules of the production policy (docs/policy.md). Admission checks the spec, and the audit checks the
+ * spec and the observed state. Namespaces exempt rules by name, so a name must never change. Pure.
+ */
+import { resolveArchiveSettings } from "../kinds/archiveSettings";
+import { usesEphemeralStorage } from "../kinds/ephemeralStorage";
+import { ANNOTATION } from "../kinds/labels";
+import {
+  applyClusterDefaults,
+  type DefaultedMySQLClusterSpec as Spec,
+  type MySQLClusterSpec,
+} from "../kinds/mysqlcluster";
+import { toBareOptionName } from "../mysql/options";
+import { findingUnless, type PolicyFinding } from "./finding";
+import {
+  checkApplicationAccount,
+  checkBackupSchedule,
+  checkCondition,
+  checkRecentBackup,
+  checkRestoreTest,
+  checkVolumeExpansion,
+  checkZones,
+  type ObservedPolicyState,
+} from "./stateChecks";
+
+interface PolicyRule {
+  readonly name: string;
+  readonly checkSpec?: (spec: Spec) => PolicyFinding[];
+  readonly checkState?: (state: ObservedPolicyState) => PolicyFinding[];
+}
+
+export interface PolicyViolation extends PolicyFinding {
+  readonly rule: string;
+}
+
+export const MIN_PRODUCTION_VOTERS = 3;
+/** With this value in `porpoise.dev/allow`, a user declares that the cluster is about to be deleted. */
+export const DELETION_WAIVER = "deletion";
+
+export const POLICY_RULES: readonly PolicyRule[] = [
+  {
+    name: "instances",
+    checkSpec: ({ instances, witness }) =>
+      findingUnless(instances + (witness ? 1 : 0) >= MIN_PRODUCTION_VOTERS, {
+        field: "spec.instances",
+        problem: "fewer than 3 voters tolerate no failure",
+        remedy: "Set it to 3 or 5.",
+      }),
+  },
+  {
+    name: "topology",
+    checkSpec: ({ topology }) =>
+      findingUnless(topology !== "async", {
+        field: "spec.topology",
+        problem: "with async, a failover can lose commits",
+        remedy: "Set it to raft.",
+      }),
+  },
+  { name: "anti-affinity", checkSpec: checkAntiAffinity },
+  {
+    name: "persistent-storage",
+    checkSpec: (spec) =>
+      findingUnless(!usesEphemeralStorage(spec), {
+        field: "spec.storage.emptyDir",
+        problem: "the data is deleted with its pod",
+        remedy: "Create the cluster without it.",
+      }),
+  },
+  {
+    name: "member-replacement",
+    checkSpec: ({ topology, failover }) =>
+      findingUnless(topology === "group" || failover.replaceAfter !== undefined, {
+        field: "spec.failover.replaceAfter",
+        problem: "a lost member is not replaced",
+        remedy: "Set it, for example to 30m.",
+      }),
+  },
+  {
+    name: "backup-store",
+    checkSpec: ({ backup }) =>
+      findingUnless((backup?.stores ?? []).length > 0, {
+        field: "spec.backup.stores",
+        problem: "the cluster cannot be backed up",
+        remedy: "Add a store.",
+      }),
+  },
+  {
+    name: "binlog-archive",
+    checkSpec: (spec) =>
+      findingUnless(resolveArchiveSettings(spec) !== undefined, {
+        field: "spec.backup.archive",
+        problem: "point-in-time recovery is unavailable",
+        remedy: spec.backup?.archive?.enabled === false ? "Set enabled: true." : "Add a store.",
+      }),
+  },
+  {
+    name: "deletion-protection",
+    checkSpec: ({ deletion }) =>
+      findingUnless(deletion.protect, {
+        field: "spec.deletion.protect",
+        problem: "the cluster can be deleted by accident",
+        remedy: `Set it to true. To delete an existing cluster, first annotate it with ${ANNOTATION.allow}=${DELETION_WAIVER}.`,
+      }),
+  },
+  { name: "tls", checkSpec: checkRequiredTls, checkState: checkEffectiveTls },
+  {
+    name: "image",
+    checkSpec: ({ image, imageCatalog }) =>
+      findingUnless(image === undefined ? imageCatalog !== undefined : /:(?!latest$)[^/:]+$/.test(image), {
+        field: "spec.image",
+        problem: "no MySQL image is pinned",
+        remedy: "Set an image with the tag of a patch version or a digest, or use spec.imageCatalog.",
+      }),
+  },
+  {
+    name: "monitoring",
+    checkSpec: ({ monitoring }) =>
+      findingUnless(monitoring !== undefined && monitoring.enabled !== false, {
+        field: "spec.monitoring",
+        problem: "the cluster has no alerts",
+        remedy: "Set it to {enabled: true}.",
+      }),
+  },
+  {
+    name: "maintenance-window",
+    checkSpec: ({ maintenance }) =>
+      findingUnless(maintenance?.restarts === "window", {
+        field: "spec.maintenance.restarts",
+        problem: "changes restart MySQL at any time",
+        remedy: "Set it to window, and add spec.maintenance.windows.",
+      }),
+  },
+  {
+    name: "no-scheduled-stop",
+    checkSpec: ({ maintenance }) =>
+      findingUnless(maintenance?.hours === undefined, {
+        field: "spec.maintenance.hours",
+        problem: "the cluster is stopped outside these hours",
+        remedy: "Use spec.maintenance.windows instead.",
+      }),
+  },
+  { name: "zones", checkState: checkZones },
+  { name: "fault-tolerant", checkState: checkCondition("FaultTolerant") },
+  { name: "volume-expansion", checkState: checkVolumeExpansion },
+  { name: "external-replicas", checkState: checkCondition("OnlyVotersAcknowledge", { isOptional: true }) },
+  { name: "backup-schedule", checkState: checkBackupSchedule },
+  { name: "recent-backup", checkState: checkRecentBackup },
+  { name: "restore-test", checkState: checkRestoreTest },
+  { name: "application-account", checkState: checkApplicationAccount },
+  { name: "primary-reachable", checkState: checkCondition("PrimaryReachable") },
+  { name: "agents-patched", checkState: checkCondition("AgentsPatched") },
+];
+
+/** Returns the violations that the spec alone shows. */
+export function findSpecViolations(spec: MySQLClusterSpec): PolicyViolation[] {
+  const defaulted = applyClusterDefaults(spec);
+  return runRules(({ checkSpec }) => checkSpec?.(defaulted));
+}
+
+/** Returns the violations of the spec, followed by those of the observed state. */
+export const findAllViolations = (state: ObservedPolicyState): PolicyViolation[] => [
+  ...findSpecViolations(state.cluster.spec),
+  ...runRules(({ checkState }) => checkState?.(state)),
+];
+
+const runRules = (check: (rule: PolicyRule) => PolicyFinding[] | undefined): PolicyViolation[] =>
+  POLICY_RULES.flatMap((rule) => (check(rule) ?? []).map((finding) => ({ rule: rule.name, ...finding })));
+
+/** The witness and the overrides inherit the setting, but can also weaken it. */
+function checkAntiAffinity({ pod, witness, overrides = [] }: Spec): PolicyFinding[] {
+  const podsByField = [
+    ["spec.pod", pod],
+    ["spec.witness.pod", witness?.pod],
+    ...overrides.map((override, index) => [`spec.overrides[${index}].pod`, override.pod] as const),
+  ] as const;
+  return podsByField.flatMap(([field, settings]) =>
+    findingUnless((settings?.antiAffinity ?? "required") === "required", {
+      field: `${field}.antiAffinity`,
+      problem: "voters may share a node",
+      remedy: "Set it to required.",
+    }),
+  );
+}
+
+const PLAINTEXT_PROBLEM = "clients may connect without TLS";
+
+/** Returns the entries, in any spelling, that turn off require_secure_transport. */
+const listPlaintextOptions = (options: Readonly<Record<string, unknown>> = {}): string[] =>
+  Object.keys(options).filter((key) => {
+    const name = toBareOptionName(key);
+    const isOn = /^(on|true|1)$/i.test(String(options[key]));
+    return name.endsWith("require_secure_transport") && (!isOn || /^(skip|disable)_/.test(name));
+  });
+
+/** `spec.config` takes precedence over the option that `tls.required` sets. */
+function checkRequiredTls({ tls, config }: Spec): PolicyFinding[] {
+  const problem = PLAINTEXT_PROBLEM;
+  return [
+    ...findingUnless(tls.required, { field: "spec.tls.required", problem, remedy: "Set it to true." }),
+    ...listPlaintextOptions(config).map((key) => ({
+      field: `spec.config.${key}`,
+      problem,
+      remedy: "Remove it.",
+    })),
+  ];
+}
+
+/** Option files take precedence too, and admission cannot read them. */
+function checkEffectiveTls({ cluster: { spec, status } }: ObservedPolicyState): PolicyFinding[] {
+  if (listPlaintextOptions(spec.config).length > 0) return [];
+  return listPlaintextOptions(status?.effective).map((key) => ({
+    field: `status.effective.${key}`,
+    problem: PLAINTEXT_PROBLEM,
+    remedy: "Remove the option from the files in spec.configFrom.",
+  }));
+}
