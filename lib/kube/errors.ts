@@ -13,6 +13,13 @@ export function isForbiddenError(error: unknown): boolean {
   return getHttpStatus(error) === 403;
 }
 
+/** Returns undefined if the API server answers the request with HTTP 403. */
+export const unlessForbidden = <T>(request: Promise<T>): Promise<T | undefined> =>
+  request.catch((error: unknown) => {
+    if (!isForbiddenError(error)) throw error;
+    return undefined;
+  });
+
 /** HTTP 404 on a list or watch means that the kind is not installed. */
 export function isUnknownKindError(error: unknown): boolean {
   return getHttpStatus(error) === 404;

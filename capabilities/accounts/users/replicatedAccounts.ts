@@ -10,7 +10,7 @@ import { deriveLoginKey } from "../../../api/mysql/linkAccount";
 import type { InspectedObject } from "../../../api/wire/accountsInspection";
 import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";
 import { getErrorMessage } from "../../../lib/errorMessage";
-import { isForbiddenError } from "../../../lib/kube/errors";
+import { unlessForbidden } from "../../../lib/kube/errors";
 import type { KubeClient } from "../../../lib/kube/port";
 import { decodeSecretValue, readSecret } from "../../core/cluster/secrets";
 import { parseNamespacedClusterName } from "../../core/run/siteClients";
@@ -158,10 +158,7 @@ async function resolveAccountSource(
 ): Promise<AccountSource> {
   const place = parseNamespacedClusterName(name);
   if (!place) return { loginKey: await readRemoteLoginKey(ports.kube, own) };
-  const cluster = await ports.readCluster(place.namespace, place.name).catch((error: unknown) => {
-    if (!isForbiddenError(error)) throw error;
-    return undefined;
-  });
+  const cluster = await unlessForbidden(ports.readCluster(place.namespace, place.name));
   return cluster && !findAccessDenial(own, "replicate", cluster)
     ? { namespace: place.namespace, cluster, loginKey: ports.getLoginKey(name) }
     : { namespace: place.namespace };

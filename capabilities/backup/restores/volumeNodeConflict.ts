@@ -3,9 +3,10 @@
  * mount both. It compares the volumes' node affinities, because the scheduler's wording varies by release.
  */
 import type { V1NodeSelector } from "@kubernetes/client-node";
+import { unlessForbidden } from "../../../lib/kube/errors";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/run/context";
-import { listNodes, readVolumeAffinity, unlessForbidden } from "../../core/run/preflight/scheduling";
+import { listNodes, readVolumeAffinity } from "../../core/run/preflight/scheduling";
 import { matchesNode } from "../../core/run/preflight/selectors";
 import type { Job } from "../jobs/jobs";
 import type { ResolvedBackupStore } from "../jobs/stores";

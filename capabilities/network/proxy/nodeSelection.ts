@@ -3,7 +3,7 @@
  * waiting for any replacement, so a mistyped selector would remove every proxy.
  */
 import { toCanonicalJson } from "../../../api/kinds/sortedJson";
-import { isForbiddenError } from "../../../lib/kube/errors";
+import { unlessForbidden } from "../../../lib/kube/errors";
 import type { ReconcileContext } from "../../core/run/context";
 import { filterNodes } from "../../core/run/preflight/nodeFit";
 import { listNodes } from "../../core/run/preflight/scheduling";
@@ -23,10 +23,7 @@ export async function checkNodeSelection(
   const selection = getNodeSelection(wanted);
   if (!stored || cluster.spec.update.preflight === "none") return undefined;
   if (toCanonicalJson(selection) === toCanonicalJson(getNodeSelection(stored))) return undefined;
-  const nodes = await listNodes(kube).catch((error: unknown) => {
-    if (!isForbiddenError(error)) throw error;
-    return [];
-  });
+  const nodes = (await unlessForbidden(listNodes(kube))) ?? [];
   if (nodes.length === 0) return undefined;
   const { metadata } = wanted;
   const pod = { apiVersion: "v1", kind: "Pod", metadata, spec: { ...selection, containers: [] } };

@@ -8,6 +8,7 @@ import { hasPerNodeProxies } from "../../../api/plan/proxyPlacement";
 import type { ForeignObject } from "../../../lib/kube/foreign";
 import type { Pod, Secret, TypedKubeObject } from "../../../lib/kube/objects";
 import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../../core/cluster/clientCaBundle";
+import { DISRUPTION_BUDGET_TYPE } from "../../core/cluster/disruptionBudget";
 import { findPodProblem } from "../../core/cluster/podProblem";
 import { decodeSecretValue } from "../../core/cluster/secrets";
 import type { ReconcileContext } from "../../core/run/context";
@@ -70,7 +71,7 @@ export async function reconcileProxies(
 
 async function deleteDeployment(context: ReconcileContext): Promise<void> {
   const ref = getProxyDeploymentRef(context.name);
-  await deleteOwnedObject(context, { apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: ref.name });
+  await deleteOwnedObject(context, { ...DISRUPTION_BUDGET_TYPE, name: ref.name });
   await deleteOwnedObject(context, ref);
 }
 

@@ -1,7 +1,7 @@
 /** Reads the nodes, volumes and pods that determine whether a replacement pod can be scheduled. */
 import type { V1Container, V1PersistentVolume, V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { LABEL } from "../../../../api/kinds/labels";
-import { isForbiddenError } from "../../../../lib/kube/errors";
+import { unlessForbidden } from "../../../../lib/kube/errors";
 import type { TypedKubeObject, KubeObject } from "../../../../lib/kube/objects";
 import type { ReconcileContext } from "../context";
 import { filterNodes, findShortage, listRequests, type KubeNode, type Mismatch } from "./nodeFit";
@@ -98,12 +98,6 @@ export async function readVolumeAffinity({ kube, namespace }: Reader, claim: str
   const volume = await unlessForbidden(kube.get<TypedKubeObject<V1PersistentVolume>>(volumeRef));
   return { claim, affinity: volume?.spec?.nodeAffinity?.required };
 }
-
-export const unlessForbidden = <T>(request: Promise<T>): Promise<T | undefined> =>
-  request.catch((error: unknown) => {
-    if (!isForbiddenError(error)) throw error;
-    return undefined;
-  });
 
 function trimNode(object: KubeObject): KubeNode {
   const { apiVersion, kind, metadata, spec, status } = object as KubeNode;
