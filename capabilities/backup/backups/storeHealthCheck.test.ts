@@ -2,6 +2,7 @@
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
 import { BackupTestHarness } from "../../../test/kit/controller/backupHarness";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 
 const JOB = "main-abcdef01-1";
 let w: BackupTestHarness;
@@ -61,6 +62,21 @@ test("reports why a store is unreachable and checks again after five minutes", a
   await w.sweep();
   expect(w.jobs()).toHaveLength(1);
   expect(status()?.phase).toBe("Unreachable");
+});
+
+test("replaces a Job that cannot start when a cluster provides other pod settings", async () => {
+  const unschedulable = { type: "PodScheduled", status: "False", message: "untolerated taint" };
+  w.startJobs({ phase: "Pending", conditions: [unschedulable] });
+  await w.sweep();
+  expect(status()?.conditions?.[0]?.message).toContain("untolerated taint");
+  expect(w.listDeleteCalls("Job")).toEqual([]);
+  const tolerations = [{ key: "databases", operator: "Exists" as const }];
+  const backup = { stores: [{ name: "main", ref: { name: "main" } }] };
+  w.kube.put(buildSampleCluster({ pod: { tolerations }, backup }, { namespace: "platform" }));
+  await w.sweep();
+  w.collectGarbage();
+  await w.sweep();
+  expect(w.jobs().map(({ spec }) => spec?.template.spec?.tolerations)).toEqual([tolerations]);
 });
 
 test("keeps the blocker that release 0.3.0 recorded when the check times out", async () => {

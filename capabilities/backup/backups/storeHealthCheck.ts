@@ -1,4 +1,5 @@
 /** Runs a small Job every hour to check that each MySQLBackupStore is reachable and to count its backups. */
+import { createHash } from "node:crypto";
 import type { StoreListResult, StoreJobConfig } from "../../../api/wire/backups";
 import {
   HEALTHY_REASON,
@@ -6,7 +7,7 @@ import {
   type StatusCondition,
   type ObservedCondition,
 } from "../../../api/kinds/conditions";
-import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
+import { ANNOTATION, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import {
   MYSQLBACKUPSTORE_KIND,
   type MySQLBackupStore,
@@ -28,8 +29,8 @@ import type {
   ObjectControllerDependencies,
 } from "../../core/records/objectController";
 import type { ReconcileResult } from "../../core/run/queue";
-import { buildJobName, buildStoreOnlyJob, type BackupJobInput } from "../jobs/jobs";
-import { ensureJob, describeJobRejection, readJob, removeJob } from "../jobs/launch";
+import { buildJobName, buildStoreOnlyJob, type BackupJobInput, type Job } from "../jobs/jobs";
+import { ensureJob, ensureJobDependencies, describeJobRejection, readJob, removeJob } from "../jobs/launch";
 import { observeJob } from "../jobs/observe";
 import { buildStoreConfig, addStoreNodeConstraint, resolveStoreObject } from "../jobs/stores";
 import type { BackupJobState } from "../jobs/jobState";
@@ -107,18 +108,35 @@ async function runCheckJob(
   input: BackupJobInput,
 ): Promise<BackupJobState<StoreUsage>> {
   try {
-    let job = await readJob(kube, input);
-    if (!job) {
-      const cluster = await findClusterUsingStore(kube, input.namespace, input.owner.name);
-      job = await ensureJob(kube, buildStoreOnlyJob(input, settings, cluster), input);
-    }
-    return (await observeJob<StoreUsage>(kube, job, { at: input, now })).seen;
+    const build = async (): Promise<Job> =>
+      buildCheckJob(input, settings, await findClusterUsingStore(kube, input.namespace, input.owner.name));
+    const job = (await readJob(kube, input)) ?? (await ensureJob(kube, await build(), input));
+    const { seen } = await observeJob<StoreUsage>(kube, job, { at: input, now });
+    if (seen.is !== "waiting" || !seen.isHindered) return seen;
+    // The pod's settings come from a cluster, which may have been created or corrected since. The next poll
+    // then creates a new Job.
+    if (getSpecHash(job) === getSpecHash(await build())) await ensureJobDependencies(kube, job, input);
+    else await removeJob(kube, input);
+    return seen;
   } catch (error) {
     const why = describeJobRejection(error);
     if (why === undefined) throw error;
     return { is: "waiting", why, isHindered: true };
   }
 }
+
+function buildCheckJob(
+  input: BackupJobInput,
+  settings: ControllerSettings,
+  cluster: DefaultedCluster | undefined,
+): Job {
+  const job = buildStoreOnlyJob(input, settings, cluster);
+  const hash = createHash("sha256").update(JSON.stringify(job.spec)).digest("hex");
+  const annotations = { ...job.metadata.annotations, [ANNOTATION.applied]: hash };
+  return { ...job, metadata: { ...job.metadata, annotations } };
+}
+
+const getSpecHash = ({ metadata }: Job): string | undefined => metadata.annotations?.[ANNOTATION.applied];
 
 /** Considers only the store's own namespace, because pull secrets and ServiceAccounts belong to a namespace. */
 async function findClusterUsingStore(
