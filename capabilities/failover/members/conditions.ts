@@ -3,7 +3,7 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { computeElectionQuorum, countToleratedFailures } from "../../../api/plan/quorum";
 import { isStopRequested, getMaxReplicaLagMs } from "../../core/cluster/cluster";
-import { describeInstanceState } from "../../core/cluster/instance";
+import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
 import { getHighestTerm, formatTermPhrase } from "../../core/cluster/members/leadership";
 import {
   falseCondition,
@@ -311,11 +311,25 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
   );
 }
 
+/** How long the agent of a cluster that is starting may take to respond, from the creation of its pod. */
+const AGENT_START_GRACE_MS = 180_000;
+
+/** An agent is silent for a while in every requested stop and start, which must not fail a GitOps release. */
+function shouldAgentRespond(
+  { pod }: ObservedInstance,
+  { cluster, members, now }: ClusterStatusContext,
+): boolean {
+  if (pod?.phase !== "Running") return false;
+  if (isStopRequested(cluster)) return !pod.terminating || pod.isStuckTerminating === true;
+  const isNew = now.getTime() - Date.parse(pod.createdAt ?? "") < AGENT_START_GRACE_MS;
+  return !(isNew && isClusterStarting(cluster, members));
+}
+
 /** Reports Stalled when pods are running but none of their agents responds. */
 function buildUnreachableConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const { initialised, members } = facts;
   if (!initialised || members.answers.length > 0 || isUnavailableForRestart(facts)) return [];
-  if (!members.all.some(({ pod }) => pod?.phase === "Running")) return [];
+  if (!members.all.some((one) => shouldAgentRespond(one, facts))) return [];
   const wasFull = findClusterCondition(facts.cluster.status, "StorageHealthy")?.reason === "Full";
   const cause = wasFull ? " A data volume was full, which stops its agent: increase spec.storage.size." : "";
   return [

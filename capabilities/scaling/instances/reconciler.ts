@@ -3,6 +3,7 @@ import type { ConditionReason } from "../../../api/kinds/conditions";
 import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
 import type { ObservedInstance } from "../../core/cluster/instance";
+import type { RolloutProgress } from "../../core/run/observed";
 import type { Reconciler } from "../../core/run/reconciler";
 import {
   joinInstanceNames,
@@ -99,6 +100,16 @@ const isNewUnscheduledWitness = ({ kind, pod }: ObservedInstance, now: Date): bo
   pod?.trouble?.reason === "Unschedulable" &&
   now.getTime() - Date.parse(pod.createdAt ?? "") < WITNESS_SCHEDULING_GRACE_MS;
 
+/**
+ * The problem of a pod that is being replaced says nothing about the current spec. Flux and Helm would fail the
+ * release that corrects it.
+ */
+function isBeingReplaced({ name, pod, target }: ObservedInstance, rollout?: RolloutProgress): boolean {
+  if (!rollout?.outdated.some((one) => one.name === name)) return false;
+  const isNextStep = !rollout.byHand && target?.settled === false && !target.pendingSet;
+  return isNextStep || rollout.restarted?.name === name || pod?.terminating === true;
+}
+
 /** Reports the first pod problem that needs manual intervention. */
 function buildPodProblemConditions({
   cluster,
@@ -108,6 +119,7 @@ function buildPodProblemConditions({
   const needsOwnNode = cluster.spec.pod?.antiAffinity === "required";
   for (const instance of observed.instances ?? []) {
     if (needsOwnNode && isNewUnscheduledWitness(instance, now)) continue;
+    if (isBeingReplaced(instance, observed.rollout)) continue;
     const { name, pod } = instance;
     const reason = STALLED_REASON_BY_POD_PROBLEM[pod?.trouble?.reason ?? ""];
     if (reason) return [stalledCondition(reason, `${name}: ${pod?.trouble?.message}`)];

@@ -121,6 +121,21 @@ describe("stopping a cluster", () => {
     expect(w.cluster().status?.members?.[0]?.phase).not.toContain("kubectl");
   });
 
+  test("is not stalled while the last pod terminates", async () => {
+    await w.createReadyCluster({ instances: 1 }, ["shop-0"]);
+    w.applySpec({ instances: 1, stopped: true });
+    await w.run();
+    close();
+    await w.run();
+    const pod = w.kube.find("Pod retail/shop-0-0")!;
+    const deletionTimestamp = new Date(w.nowMs + 60_000).toISOString();
+    w.kube.put({ ...pod, metadata: { ...pod.metadata, deletionTimestamp } });
+    w.agents.members.clear();
+    await w.run();
+    expect(waits()).toBe("Stopping the cluster: waiting for shop-0 to shut down.");
+    expect(w.condition("Stalled").status).toBe("False");
+  });
+
   test("starts no pods if the cluster is created as stopped", async () => {
     await w.createReadyCluster();
     const fresh = new ClusterTestHarness();
@@ -149,6 +164,19 @@ describe("starting a cluster", () => {
     expect(w.events("QuorumLost")).toEqual([]);
     const told = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.stopped);
     expect(told).toEqual([undefined, undefined, undefined]);
+  });
+
+  test("is stalled only if the agents of the new pods stay silent for minutes", async () => {
+    await w.createReadyCluster();
+    await stopped();
+    w.applySpec({ stopped: false });
+    await w.run();
+    w.syncStatefulSets();
+    await w.run();
+    expect(w.condition("Stalled").status).toBe("False");
+    w.nowMs += 180_000;
+    await w.run();
+    expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "AgentUnreachable" });
   });
 
   test("restarts the stopped members when a stop is cancelled", async () => {
