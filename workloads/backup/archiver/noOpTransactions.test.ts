@@ -52,6 +52,7 @@ describe("binary log file with a snapshot's last transaction", () => {
   /** Builds files numbered from 7, given the previous GTIDs of each. */
   const logs = (...before: readonly string[]) => ({
     first: 7,
+    purged: own(before[0]),
     before: (number: number) => Promise.resolve(before[number - 7]).then((gtids) => gtids && own(gtids)),
   });
   const many = Array.from({ length: 1_000 }, (_, each) => `1-${10 * (each + 1)}`);
@@ -71,6 +72,12 @@ describe("binary log file with a snapshot's last transaction", () => {
       before: "own:1-30",
     },
     { what: "is found among 1,000 files", held: "1-7777", all: logs(...many), before: "own:1-7770" },
+    {
+      what: "is found on a restored server, whose files omit the restored GTIDs",
+      held: "1-25",
+      all: { ...logs("11", "11-20", "11-25"), purged: own("1-11") },
+      before: "own:1-20",
+    },
     {
       what: "is not needed right after a clone",
       held: "1-9",

@@ -44,10 +44,12 @@ export async function addNoOpTransactionGtids(
   }
 }
 
-/** Returns the GTIDs logged before the file that contains the last transaction of `held`. */
+/**
+ * Returns the GTIDs logged before the file that contains the last transaction of `held`, and those of `held`
+ * that no file contains. The server would end a stream that asked for one of these.
+ */
 export async function findGtidsBeforeLastBinlog(logs: BinlogFileIndex, held: GtidSet): Promise<GtidSet> {
-  const { first } = logs;
-  const purged = (await logs.before(first)) ?? EMPTY_GTID_SET;
+  const { first, purged } = logs;
   if (containsGtidSet(purged, held)) {
     if (containsGtidSet(held, purged)) return purged;
     const rest = formatGtidSet(subtractGtidSet(purged, held));
@@ -55,16 +57,17 @@ export async function findGtidsBeforeLastBinlog(logs: BinlogFileIndex, held: Gti
       `the binary logs from the time of the snapshot have been purged, and the snapshot does not record the GTIDs ${rest}. Take another backup`,
     );
   }
+  const logged = subtractGtidSet(held, purged);
   // An exponential search works because the previous GTIDs grow from one file to the next.
-  let found = { number: first, before: purged };
+  let found = { number: first, before: (await logs.before(first)) ?? EMPTY_GTID_SET };
   for (let step = 1; step >= 1;) {
     const number = found.number + step;
     const before = await logs.before(number);
-    const isThere = before !== undefined && !containsGtidSet(before, held);
+    const isThere = before !== undefined && !containsGtidSet(before, logged);
     if (isThere) found = { number, before };
     step = isThere ? 2 * step : Math.floor(step / 2);
   }
-  return found.before;
+  return unionGtidSets(found.before, subtractGtidSet(held, logged));
 }
 
 /** Returns the highest GTID of each source. One of them is the set's last transaction in log order. */

@@ -104,6 +104,8 @@ export async function readServerGtidSnapshot(
 export interface BinlogFileIndex {
   /** The number of the oldest file. */
   readonly first: number;
+  /** `gtid_purged`. The GTIDs of restored or loaded data are in it, but in the previous GTIDs of no file. */
+  readonly purged: GtidSet;
   /** Returns the GTIDs logged before a file, or undefined if the file does not exist. */
   before(number: number): Promise<GtidSet | undefined>;
 }
@@ -128,7 +130,8 @@ export async function withBinlogFileIndex<T>(
         throw error;
       }
     };
-    return await work({ first: Number(digits), before });
+    const { purged } = await ask("SELECT @@GLOBAL.gtid_purged purged");
+    return await work({ first: Number(digits), purged: parseGtidSet(String(purged)), before });
   } finally {
     socket.destroy();
   }
