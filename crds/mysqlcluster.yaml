@@ -136,7 +136,7 @@ spec:
                     !(has(self.bootstrap) ? has(self.bootstrap.init) : has(oldSelf.bootstrap.init))
                   fieldPath: .bootstrap
                   message: "spec.bootstrap.init: cannot be added or removed after creation. Revert the change."
-                - rule: has(self.encryption) == has(oldSelf.encryption) && (!has(self.encryption) || self.encryption == oldSelf.encryption)
+                - rule: has(self.encryption) == has(oldSelf.encryption) && (!has(self.encryption) || self.encryption.binlog == oldSelf.encryption.binlog && (has(self.encryption.keyring.file) || has(oldSelf.encryption.keyring.file) || self.encryption.keyring == oldSelf.encryption.keyring))
                   fieldPath: .encryption
                   message: "spec.encryption: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it."
                 - rule: has(self.serverIdBase) == has(oldSelf.serverIdBase) && (!has(self.serverIdBase) || self.serverIdBase == oldSelf.serverIdBase)
@@ -1735,14 +1735,25 @@ spec:
                 encryption:
                   type: object
                   required: [keyring]
-                  description: Enables encryption at rest for the data volumes. Immutable.
+                  description: Enables encryption at rest for the data volumes. Immutable, except that the key can move to or from a file.
                   properties:
                     keyring:
                       type: object
-                      required: [secretName]
                       description: >-
-                        Secret with the key that encrypts all other keys. The data cannot be recovered without it.
+                        Secret or file with the key that encrypts all other keys. The data cannot be recovered without it.
+                      x-kubernetes-validations:
+                        - rule: has(self.secretName) != has(self.file)
+                          message: "spec.encryption.keyring: requires exactly one of secretName, file. Set exactly one."
                       properties:
+                        file:
+                          type: string
+                          maxLength: 255
+                          x-kubernetes-validations: &keyFilePath
+                            - rule: "self.matches('^(/[-_a-zA-Z0-9][-_.a-zA-Z0-9]*)+$')"
+                              messageExpression: "'must be an absolute path of letters, digits, dots, dashes and underscores; got ' + self + '. Use a path such as /keys/keyring.'"
+                          description: >-
+                            Path of a file from spec.keyProvider that holds the key. During a rotation, provide the
+                            previous value in <file>.former. A change causes a rolling restart.
                         secretName:
                           {
                             type: string,
@@ -1761,6 +1772,30 @@ spec:
                           }
                     binlog:
                       { type: boolean, default: true, description: Encrypts the binary and relay logs too. }
+                keyProvider:
+                  type: object
+                  description: >-
+                    Settings with which Vault Agent or a secrets CSI driver provides the files in encryption.keyring.file
+                    and backup.encryption.file. They are added to every pod that reads one of those files.
+                  properties:
+                    serviceAccountName:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      x-kubernetes-validations: *objectName
+                      description: >-
+                        Existing ServiceAccount for the Jobs, the archiver and the replication link, unless their store
+                        or backup.job.pod names one. The instances keep their own.
+                    annotations: *podAnnotations
+                    sidecars:
+                      type: array
+                      maxItems: 4
+                      description: Containers that write the files. They start before the pod's main container and stop after it.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [name]
+                      items: *podContainer
+                    volumes: *podVolumes
+                    volumeMounts: *podVolumeMounts
                 bootstrap:
                   type: object
                   description: >-
@@ -2468,10 +2503,17 @@ spec:
                       }
                     encryption:
                       type: object
-                      required: [secretName]
                       description: >-
                         Encrypts backups and archived binary logs. They cannot be restored without the key.
+                      x-kubernetes-validations:
+                        - rule: has(self.secretName) != has(self.file)
+                          message: "spec.backup.encryption: requires exactly one of secretName, file. Set exactly one."
                       properties:
+                        file:
+                          type: string
+                          maxLength: 255
+                          x-kubernetes-validations: *keyFilePath
+                          description: Path of a file from spec.keyProvider that holds the key as 64 hexadecimal digits.
                         secretName:
                           {
                             type: string,

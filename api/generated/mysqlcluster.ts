@@ -1198,20 +1198,53 @@ export interface MySQLClusterSpecPasswords {
   readonly policy?: MySQLClusterSpecPasswordsPolicy;
 }
 
-/** Secret with the key that encrypts all other keys. The data cannot be recovered without it. */
+/** Secret or file with the key that encrypts all other keys. The data cannot be recovered without it. */
 export interface MySQLClusterSpecEncryptionKeyring {
+  /** Path of a file from spec.keyProvider that holds the key. During a rotation, provide the previous value in <file>.former. A change causes a rolling restart. */
+  readonly file?: string;
   /** Name of the Secret. */
-  readonly secretName: string;
+  readonly secretName?: string;
   /** Key in the Secret that holds the encryption key, which must be at least 16 bytes long. During a rotation, put the previous value in <key>.former. Default: "key". */
   readonly key?: string;
 }
 
-/** Enables encryption at rest for the data volumes. Immutable. */
+/** Enables encryption at rest for the data volumes. Immutable, except that the key can move to or from a file. */
 export interface MySQLClusterSpecEncryption {
-  /** Secret with the key that encrypts all other keys. The data cannot be recovered without it. */
+  /** Secret or file with the key that encrypts all other keys. The data cannot be recovered without it. */
   readonly keyring: MySQLClusterSpecEncryptionKeyring;
   /** Encrypts the binary and relay logs too. Default: true. */
   readonly binlog?: boolean;
+}
+
+export interface MySQLClusterSpecKeyProviderSidecarsItem {
+  /** Name of the container. */
+  readonly name: string;
+}
+
+export interface MySQLClusterSpecKeyProviderVolumesItem {
+  /** Name of the volume. */
+  readonly name: string;
+}
+
+export interface MySQLClusterSpecKeyProviderVolumeMountsItem {
+  /** Name of the volume. */
+  readonly name: string;
+  /** Directory in the container. */
+  readonly mountPath: string;
+}
+
+/** Settings with which Vault Agent or a secrets CSI driver provides the files in encryption.keyring.file and backup.encryption.file. They are added to every pod that reads one of those files. */
+export interface MySQLClusterSpecKeyProvider {
+  /** Existing ServiceAccount for the Jobs, the archiver and the replication link, unless their store or backup.job.pod names one. The instances keep their own. */
+  readonly serviceAccountName?: string;
+  /** Annotations added to the pods. */
+  readonly annotations?: Readonly<Record<string, string>>;
+  /** Containers that write the files. They start before the pod's main container and stop after it. */
+  readonly sidecars?: readonly MySQLClusterSpecKeyProviderSidecarsItem[];
+  /** Additional pod volumes. */
+  readonly volumes?: readonly MySQLClusterSpecKeyProviderVolumesItem[];
+  /** Additional volume mounts of the pod's main container. */
+  readonly volumeMounts?: readonly MySQLClusterSpecKeyProviderVolumeMountsItem[];
 }
 
 export interface MySQLClusterSpecBootstrapInitSqlFromItem {
@@ -1510,8 +1543,10 @@ export interface MySQLClusterSpecBackupArchive {
 
 /** Encrypts backups and archived binary logs. They cannot be restored without the key. */
 export interface MySQLClusterSpecBackupEncryption {
+  /** Path of a file from spec.keyProvider that holds the key as 64 hexadecimal digits. */
+  readonly file?: string;
   /** Name of the Secret with the encryption key, which consists of 64 hexadecimal digits. */
-  readonly secretName: string;
+  readonly secretName?: string;
   /** Key in the Secret that holds the encryption key. Default: "key". */
   readonly key?: string;
 }
@@ -1972,8 +2007,10 @@ export interface MySQLClusterSpec {
   readonly rootAccess?: "local" | "remote";
   /** Format and rotation of generated passwords, and the policy for all other passwords. */
   readonly passwords?: MySQLClusterSpecPasswords;
-  /** Enables encryption at rest for the data volumes. Immutable. */
+  /** Enables encryption at rest for the data volumes. Immutable, except that the key can move to or from a file. */
   readonly encryption?: MySQLClusterSpecEncryption;
+  /** Settings with which Vault Agent or a secrets CSI driver provides the files in encryption.keyring.file and backup.encryption.file. They are added to every pod that reads one of those files. */
+  readonly keyProvider?: MySQLClusterSpecKeyProvider;
   /** Initial data of a new cluster: exactly one of init, restore and clone. Defaults to an empty database named app, owned by the account app. init is immutable. */
   readonly bootstrap?: MySQLClusterSpecBootstrap;
   /** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other swaps their roles; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */

@@ -108,7 +108,7 @@ function resolvePoolOrWitnessSpec(
   if (group === WITNESS_GROUP) {
     const storage = { ...spec.storage, size: getWitnessVolumeSize(spec), extra: [] };
     const resources = resolveWitnessResources(spec);
-    return { ...spec, resources, storage, pod: { ...spec.pod, ...spec.witness?.pod } };
+    return { ...spec, resources, storage, encryption: undefined, pod: { ...spec.pod, ...spec.witness?.pod } };
   }
   const pool = findReadPool(spec, group);
   return {

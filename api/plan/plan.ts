@@ -246,18 +246,24 @@ function planOnlineOptions(input: ChangePlanInput): ChangePlanStep[] {
 
 /** Fields with their own steps: membership, options, pods, volumes, pausing and stopping. */
 const FIELDS_WITH_OWN_STEP = new RegExp(
-  `^(instances|skipOrdinals|overrides|witness|readReplicas|config|paused|stopped|failover\\.durability|storage\\.(size|storageClass|extra)|${POD_RESTART_FIELDS.join("|")})(\\.|\\[|$)`,
+  `^(instances|skipOrdinals|overrides|witness|readReplicas|config|paused|stopped|encryption|failover\\.durability|storage\\.(size|storageClass|extra)|${POD_RESTART_FIELDS.join("|")})(\\.|\\[|$)`,
 );
 /** The restart step covers these fields when they add or remove the replication port. */
 const REPLICATION_PORT_FIELDS = /^tls\.(issuer|secretName)(\.|$)/;
+/** The restart step covers these fields when the instances read a key file. */
+const KEY_PROVIDER_FIELDS = /^keyProvider\.(?!serviceAccountName$)/;
 const POOL_FIELDS_WITH_OWN_STEP = /^(instances|resources|pod|storage\.size|storage\.storageClass)(\.|$)/;
 
 function planFieldChanges({ found, wanted }: ChangePlanInput): ChangePlanStep[] {
   const [before, after] = [found.settings, wanted.settings];
   if (!before || !after) return [];
   const isRestarted = usesReplicationPort(before) !== usesReplicationPort(after);
+  const readsKeyFile = [before, after].some(({ encryption }) => encryption?.keyring.file !== undefined);
   const own = listChangedFields(before, after).filter(
-    ({ field }) => !FIELDS_WITH_OWN_STEP.test(field) && !(isRestarted && REPLICATION_PORT_FIELDS.test(field)),
+    ({ field }) =>
+      !FIELDS_WITH_OWN_STEP.test(field) &&
+      !(isRestarted && REPLICATION_PORT_FIELDS.test(field)) &&
+      !(readsKeyFile && KEY_PROVIDER_FIELDS.test(field)),
   );
   const pools = listReadPoolChanges(before, after).flatMap(({ pool, changes }) =>
     changes

@@ -20,7 +20,7 @@ export const POD_RESTART_FIELDS = [
 ] as const satisfies readonly (keyof DefaultedMySQLClusterSpec)[];
 
 export type PodTemplateFields = Pick<DefaultedMySQLClusterSpec, (typeof POD_RESTART_FIELDS)[number]> &
-  Partial<Pick<DefaultedMySQLClusterSpec, "storage" | "failover">>;
+  Partial<Pick<DefaultedMySQLClusterSpec, "storage" | "failover" | "encryption" | "keyProvider">>;
 
 /** Reduces the version to its series, because the image determines the patch release (images.ts). */
 export function selectPodTemplateFields(spec: PodTemplateFields): Readonly<Record<string, unknown>> {
@@ -30,7 +30,15 @@ export function selectPodTemplateFields(spec: PodTemplateFields): Readonly<Recor
     version: getMysqlSeriesName(spec.version),
     ...selectExtraVolumeMounts(spec.storage),
     ...selectDurabilityField(spec),
+    ...selectKeyFileFields(spec),
   };
+}
+
+/** Omits a key in a Secret, which cannot change, so that pods created before key files existed still match. */
+function selectKeyFileFields({ encryption, keyProvider = {} }: PodTemplateFields): object {
+  const file = encryption?.keyring.file;
+  const { serviceAccountName: _notForMembers, ...provider } = keyProvider;
+  return file === undefined ? {} : { encryption: { keyring: { file } }, keyProvider: provider };
 }
 
 /** Omits the default durability, so that pods created before the field existed still match. */

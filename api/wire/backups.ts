@@ -180,15 +180,21 @@ export function buildBackupPath(
 // Job configuration, passed as a JSON file
 
 /** Locates the user's key, which encrypts the master keys. */
-export interface KeyringSecretConfig {
-  /** The Secret's name and key, used in messages. */
-  readonly secretName: string;
-  readonly key: string;
-  /** Folder with `current`, and `former` while it is being replaced. */
-  readonly secret: string;
+export type KeyringKeySource =
+  | {
+      /** The Secret's name and key, used in messages. */
+      readonly secretName: string;
+      readonly key: string;
+      /** Folder with `current`, and `former` while it is being replaced. */
+      readonly secret: string;
+    }
+  /** A file from `spec.keyProvider`. While it is being replaced, the previous key is in `<file>.former`. */
+  | { readonly file: string };
+
+export type KeyringConfig = KeyringKeySource & {
   /** A memory-backed folder for the plaintext keyring. */
   readonly folder: string;
-}
+};
 
 export interface CommonJobConfig {
   readonly store: BackupStoreConfig;
@@ -201,7 +207,7 @@ export interface CommonJobConfig {
   /** Program and leading arguments of mysqld; default `["mysqld"]`. */
   readonly mysqld?: readonly string[];
   /** Set if the cluster is encrypted at rest. */
-  readonly encryption?: KeyringSecretConfig;
+  readonly encryption?: KeyringConfig;
   /** The executables and leading arguments of the MySQL clients. */
   readonly clients?: { readonly mysql?: readonly string[]; readonly mysqldump?: readonly string[] };
 }

@@ -78,9 +78,10 @@ export const POD_ENV = {
   encryption: "PORPOISE_ENCRYPTION",
 } as const;
 
+/** A key in a Secret, or in a file from `spec.keyProvider`. */
+export type KeyReference = { readonly secretName: string; readonly key: string } | { readonly file: string };
+
 /** `spec.encryption`, as the agent needs it. */
-export interface EncryptionEnv {
-  readonly secretName: string;
-  readonly key: string;
+export type EncryptionEnv = KeyReference & {
   readonly binlog: boolean;
-}
+};

@@ -20,7 +20,7 @@ import {
   type VolumeFillSource,
   type VolumeFillTarget,
 } from "../backup/jobs/fillVolume";
-import { BACKUP_POD_PATHS, mountBackupEncryptionKey } from "../backup/jobs/jobs";
+import { locateBackupEncryptionKey, mountBackupEncryptionKey } from "../backup/jobs/jobs";
 import { removeJob } from "../backup/jobs/launch";
 import { buildStoreConfig } from "../backup/jobs/stores";
 import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../backup/jobs/permissions";
@@ -92,13 +92,12 @@ function buildRestoreRequest(
     snapshot,
   }: Extract<Awaited<ReturnType<typeof resolveRestoreSource>>, { readonly path: string }>,
 ): VolumeFillSource {
-  const { encryption } = cluster.spec.backup ?? {};
   const config: RestoreJobConfig = {
     store: buildStoreConfig(place.place),
     path,
     data: POD_PATHS.data,
     joins: true,
-    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
+    ...locateBackupEncryptionKey(cluster),
     ...(snapshot && { snapshot: POD_PATHS.data }),
   };
   const doing = `Restoring ${formatStoreUrl(place.place, path)}`;

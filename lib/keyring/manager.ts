@@ -5,7 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { KeyringStatus } from "../../api/wire/memberStatus";
-import type { KeyringSecretConfig } from "../../api/wire/backups";
+import type { KeyringConfig } from "../../api/wire/backups";
 import { getErrorMessage } from "../errorMessage";
 import {
   formatKeyring,
@@ -30,9 +30,9 @@ import {
   KeyringUnavailableError,
   sealKeyring,
   unsealKeyring,
-  parseEncryptionKey,
   type SealedKeyring,
 } from "./sealed";
+import { describeUserKey, readCurrentUserKey, readFormerUserKey } from "./userKey";
 import {
   ensureServerUuid,
   isDatadirEncrypted,
@@ -41,12 +41,12 @@ import {
   writeSealedKeyring,
 } from "./volume";
 
-export interface MemberEncryptionConfig extends KeyringSecretConfig {
+export type MemberEncryptionConfig = KeyringConfig & {
   /** Returns when a master key rotation was last requested, if ever. */
   rotation?(): string | undefined;
   /** Other data directories on the volume, which need not exist. */
   readonly beside?: readonly string[];
-}
+};
 
 export interface KeyringManagerOptions {
   readonly datadir: string;
@@ -166,10 +166,10 @@ export class KeyringManager {
   resealIfKeyChanged(): Promise<void> {
     return this.runExclusively(async () => {
       if (this.sealingKey === undefined) return; // The keyring has not been opened yet.
-      if (!this.sealingKey.equals(await this.readCurrentKey())) {
+      if (!this.sealingKey.equals(await readCurrentUserKey(this.options.encryption))) {
         const opened = await this.open();
         if (!opened.isCurrent) await this.store(opened.keyring, opened);
-        this.options.log?.("re-encrypted the keyring with the new key from the Secret", { ...this.status });
+        this.options.log?.("re-encrypted the keyring with the new key", { ...this.status });
       }
       const { problem: _, ...known } = this.status;
       this.status = known;
@@ -178,8 +178,7 @@ export class KeyringManager {
 
   private reportProblem(error: unknown): void {
     const problem = getErrorMessage(error);
-    if (this.status.problem !== problem)
-      this.options.log?.("cannot use the encryption key from the Secret", { problem });
+    if (this.status.problem !== problem) this.options.log?.("cannot use the encryption key", { problem });
     this.status = { ...this.status, problem };
   }
 
@@ -192,7 +191,6 @@ export class KeyringManager {
   /** @throws KeyringUnavailableError, or Error if a file cannot be read. */
   private async open(datadir = this.options.datadir): Promise<OpenedKeyring> {
     const { encryption } = this.options;
-    const { secretName, key } = encryption;
     const sealed = await readSealedKeyring(datadir);
     if (sealed === undefined) {
       if (await isDatadirEncrypted(datadir))
@@ -203,8 +201,8 @@ export class KeyringManager {
     }
     const problems: string[] = [];
     for (const [name, read] of Object.entries({
-      current: () => this.readCurrentKey(),
-      former: () => this.readUserKey("former"),
+      current: () => readCurrentUserKey(encryption),
+      former: () => readFormerUserKey(encryption),
     })) {
       const secretKey = await read().catch((error: unknown) => void problems.push(getErrorMessage(error)));
       const text = secretKey && (await unsealKeyring(sealed, secretKey));
@@ -216,30 +214,11 @@ export class KeyringManager {
     const held = await readFile(getPlaintextKeyringPath(encryption.folder), "utf8").catch(() => "");
     if (computeKeyringDigest(held) === sealed.sha256)
       return { keyring: parseKeyring(held), sealed, isCurrent: false };
-    const why =
-      problems[0] ?? `${key} of Secret ${secretName} is not the key that this data was encrypted with`;
-    throw new KeyringUnavailableError(
-      `${why}. Restore the original key, or add it to the Secret as ${key}.former`,
-    );
-  }
-
-  /**
-   * Returns the mounted key, or undefined if there is none. @throws KeyringUnavailableError if it is too
-   * short.
-   */
-  private async readUserKey(name: "current" | "former"): Promise<Buffer | undefined> {
-    const { secret, secretName, key } = this.options.encryption;
-    const file = await readFile(join(secret, name)).catch(() => undefined);
-    return file && parseEncryptionKey(file, `${key} of Secret ${secretName}`);
-  }
-
-  /** @throws KeyringUnavailableError */
-  private async readCurrentKey(): Promise<Buffer> {
-    const { secretName, key } = this.options.encryption;
-    const secretKey = await this.readUserKey("current");
-    if (secretKey === undefined)
-      throw new KeyringUnavailableError(`Secret ${secretName} is missing or has no entry named ${key}`);
-    return secretKey;
+    // A key file that is only late needs no other key.
+    if (problems[0] !== undefined && "file" in encryption) throw new KeyringUnavailableError(problems[0]);
+    const { name, formerPlace } = describeUserKey(encryption);
+    const why = problems[0] ?? `${name} is not the key that this data was encrypted with`;
+    throw new KeyringUnavailableError(`${why}. Restore the original key, or add it ${formerPlace}`);
   }
 
   private async store(
@@ -247,7 +226,7 @@ export class KeyringManager {
     { sealed: before, isCurrent, by = this.sealingKey }: OpenedKeyring,
   ): Promise<void> {
     const { datadir, encryption } = this.options;
-    const secretKey = await this.readCurrentKey();
+    const secretKey = await readCurrentUserKey(encryption);
     // Reseal the other keyrings first, so that this step is repeated after a crash.
     if (!isCurrent && by !== undefined) await resealKeyrings(encryption.beside ?? [], by, secretKey);
     // A new data directory has new keys, which satisfies any pending rotation.

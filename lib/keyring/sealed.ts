@@ -1,5 +1,5 @@
 /**
- * A sealed keyring is stored on the data volume, encrypted with the key in the user's Secret. It identifies
+ * A sealed keyring is stored on the data volume, encrypted with the user's key. It identifies
  * that key without revealing it, so that a wrong key can be distinguished from a corrupt file.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes, scrypt } from "node:crypto";

@@ -267,7 +267,14 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
           },
           httpsProxy: { url: `http://proxy${n}`, secretName: `login${n}`, caSecretName: `ca${n}` },
         },
-        { name: "google", gcs: { bucket: `b${n}`, kmsKeyName: `key${n}`, prefix: `p${n}` } },
+        {
+          name: "google",
+          gcs: {
+            bucket: `b${n}`,
+            kmsKeyName: `projects/p/locations/eu/keyRings/r/cryptoKeys/key${n}`,
+            prefix: `p${n}`,
+          },
+        },
         {
           name: "azure",
           azure: {
@@ -343,6 +350,21 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
       format: n === 1 ? "text" : "json",
     },
   })),
+  buildCase(
+    "key files",
+    (n) => ({
+      encryption: { keyring: { file: `/keys${n}/keyring` } },
+      backup: { encryption: { file: `/keys${n}/backup` } },
+      keyProvider: {
+        serviceAccountName: `keys${n}`,
+        annotations: { role: `role${n}` },
+        sidecars: [{ name: "vault", image: `vault:${n}` } as { name: string }],
+        volumes: [{ name: "keys", configMap: { name: `keys${n}` } } as { name: string }],
+        volumeMounts: [{ name: "keys", mountPath: `/keys${n}` }],
+      },
+    }),
+    { encryption: { keyring: { secretName: "key" } } },
+  ),
   buildCase("networkPolicy", (n) => ({
     networkPolicy: {
       enabled: true,

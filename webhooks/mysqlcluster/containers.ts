@@ -4,11 +4,10 @@
  */
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { findClosestSpelling } from "../../api/mysql/suggestion";
+import { validateKeyFiles } from "./keyFiles";
 import { rejectReservedMountPaths, validatePodVolumes } from "./mounts";
 import {
   validateDnsLabel,
-  RESERVED_IN_JOB_PODS,
-  RESERVED_IN_MEMBER_PODS,
   RESERVED_CONTAINER_PORTS,
   RESERVED_VOLUME_NAMES,
   rejectReservedValue,
@@ -16,7 +15,7 @@ import {
 import type { ClusterAdmissionChange } from "./rule";
 import { listPodSettingsBlocks, type UserContainer, type PodSettingsBlock } from "./podSettings";
 
-/** Runs all rules for containers, volumes and mounts, including extra volumes. */
+/** Runs all rules for containers, volumes and mounts, including extra volumes and key files. */
 export function validateContainersAndVolumes({ next }: ClusterAdmissionChange): ValidationProblem[] {
   const extra = next.spec.storage?.extra ?? [];
   const at = ["spec", "storage", "extra"];
@@ -27,13 +26,13 @@ export function validateContainersAndVolumes({ next }: ClusterAdmissionChange): 
     ]),
     ...extra.flatMap(({ name }, i) => rejectReservedName(name, RESERVED_VOLUME_NAMES, [...at, i])),
     ...rejectReservedMountPaths(extra, at),
+    ...validateKeyFiles(next.spec),
   ];
 }
 
 /** Reports the first problem of each container, and any reserved ports. */
-function validatePodContainers({ own, at, isJob }: PodSettingsBlock): ValidationProblem[] {
+function validatePodContainers({ own, at, isJob, reserved }: PodSettingsBlock): ValidationProblem[] {
   const { initContainers = [], sidecars = [] } = own;
-  const { containers } = isJob ? RESERVED_IN_JOB_PODS : RESERVED_IN_MEMBER_PODS;
   const isTaken = (name: string): boolean => initContainers.some((other) => other.name === name);
   const validateList = (
     list: readonly UserContainer[],
@@ -44,7 +43,7 @@ function validatePodContainers({ own, at, isJob }: PodSettingsBlock): Validation
       const keepsRunning = field === "sidecars" || container.restartPolicy === "Always";
       const found = [
         ...validateDnsLabel([...here, "name"], container.name),
-        ...rejectReservedName(container.name, containers, here),
+        ...rejectReservedName(container.name, reserved.containers, here),
         ...(field === "sidecars" && isTaken(container.name)
           ? [rejectDuplicateName([...here, "name"], container.name)]
           : []),

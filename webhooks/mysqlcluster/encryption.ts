@@ -11,8 +11,9 @@ export function warnEncryptionKeyLoss({
   previous,
 }: ClusterAdmissionChange): ValidationProblem[] {
   if (spec.encryption === undefined || previous !== undefined) return [];
-  const { secretName, key = "key" } = spec.encryption.keyring;
-  const lost = `if the encryption key (Secret ${secretName}, entry ${key}) is lost, the data and its backups are unrecoverable. Keep a copy elsewhere.`;
+  const { file, secretName, key = "key" } = spec.encryption.keyring;
+  const place = file === undefined ? `Secret ${secretName}, entry ${key}` : `file ${file}`;
+  const lost = `if the encryption key (${place}) is lost, the data and its backups are unrecoverable. Keep a copy elsewhere.`;
   return [createAdvice(PATH, lost)];
 }
 

@@ -3,7 +3,6 @@ import { createAdvice, rejectField, type FieldPath, type ValidationProblem } fro
 import { POD_PATHS } from "../../api/wire/paths";
 import {
   validateDnsLabel,
-  RESERVED_IN_JOB_PODS,
   RESERVED_IN_MEMBER_PODS,
   rejectReservedValue,
   type ReservedPodNames,
@@ -18,8 +17,7 @@ import {
 } from "./podSettings";
 
 export function validatePodVolumes(pod: PodSettingsBlock): ValidationProblem[] {
-  const { at, own, whole, isJob } = pod;
-  const ours = isJob ? RESERVED_IN_JOB_PODS : RESERVED_IN_MEMBER_PODS;
+  const { at, own, whole, group, reserved: ours } = pod;
   const volumes: readonly UserVolume[] = own.volumes ?? [];
   const known = new Set([...(whole.volumes ?? []).map(({ name }) => name), ...pod.extra]);
   // Inherited mounts are validated where they are declared, unless this pod replaces the volumes that they
@@ -38,7 +36,11 @@ export function validatePodVolumes(pod: PodSettingsBlock): ValidationProblem[] {
       const containers: readonly UserContainer[] = lists[field] ?? [];
       return containers.flatMap(({ volumeMounts }, i) => {
         const here = [...at, field, i, "volumeMounts"];
-        return validateMountedVolumes(volumeMounts ?? [], here, { known, ours, mayRead: !isJob });
+        return validateMountedVolumes(volumeMounts ?? [], here, {
+          known,
+          ours,
+          mayRead: group !== undefined,
+        });
       });
     }),
   ];

@@ -49,6 +49,12 @@ export const RESERVED_IN_JOB_PODS: ReservedPodNames = {
   ],
   folders: [...OPERATOR_DIRECTORIES, ...MYSQL_DIRECTORIES, "/scratch", "/store"],
 };
+/** Applies to `spec.keyProvider`, which is added to members, Jobs, the archiver and the replication link. */
+export const RESERVED_IN_KEY_READING_PODS: ReservedPodNames = {
+  containers: [...RESERVED_IN_MEMBER_PODS.containers, ...RESERVED_IN_JOB_PODS.containers, "link"],
+  volumes: [...RESERVED_IN_MEMBER_PODS.volumes, ...RESERVED_IN_JOB_PODS.volumes, "snapshot", "other"],
+  folders: [...RESERVED_IN_MEMBER_PODS.folders, ...RESERVED_IN_JOB_PODS.folders, "/snapshot"],
+};
 
 export const rejectReservedValue = (path: FieldPath, got: unknown): ValidationProblem =>
   rejectField(path, "is reserved", { got, remedy: "Choose a different value." });

@@ -163,6 +163,8 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "backup.from": ["capabilities/backup/backups/source.ts", "backup?.from"],
   "encryption.keyring.secretName": ["capabilities/core/cluster/keyring.ts", "secretName"],
   "encryption.keyring.key": ["capabilities/core/cluster/keyring.ts", "key"],
+  "encryption.keyring.file": ["capabilities/core/cluster/keyring.ts", "file"],
+  keyProvider: ["capabilities/core/cluster/keyProvider.ts", "keyProvider"],
   "encryption.binlog": ["capabilities/scaling/instances/encryption.ts", "binlog"],
   "backup.encryption": ["capabilities/backup/jobs/jobs.ts", "encryption"],
   "backup.parallel": ["capabilities/backup/backups/start.ts", "parallel"],

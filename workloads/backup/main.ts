@@ -27,12 +27,14 @@ import type {
   BackupManifest,
   RestoreJobConfig,
   BackupStoreConfig,
+  CommonJobConfig,
 } from "../../api/wire/backups";
 import type { AdoptSnapshotConfig, SnapshotJobConfig } from "../../api/wire/snapshots";
 import type { SchemaCheckJobConfig } from "../../api/wire/upgradeCheck";
 import { SEARCH_COMMAND } from "../../api/wire/transactionSearch";
 import { serveSearchRequest } from "../../lib/binlogSearch/serve";
 import { getErrorMessage } from "../../lib/errorMessage";
+import { waitForKeyFile } from "../../lib/keyring/keyFile";
 import { runArchiver } from "./archiver/archiver";
 import { createArchiveStateReporter } from "./archiver/podReporter";
 import { extractBackupPaths, resolveBasePath } from "./catalog/layout";
@@ -68,6 +70,8 @@ const TERMINATION_LOG = "/dev/termination-log";
 const CONCURRENT_DOWNLOADS = 4;
 /** How long a stalled command may clean up. The step that hangs may not react to the abort signal. */
 const STALL_CLEANUP_MS = 30_000;
+/** How long a Job waits for a sidecar to write a key file. */
+const KEY_FILE_TIMEOUT_MS = 300_000;
 
 interface StoreCommandConfig {
   readonly store: BackupStoreConfig;
@@ -222,6 +226,8 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
   });
   if (COMMANDS_WITHOUT_PROGRESS.includes(command)) progress.close();
   try {
+    // The archiver keeps retrying, and reports a missing key in its state.
+    if (command !== "archive") await waitForKeyFiles(config, { progress, signal: shutdown.signal });
     return await run(config, { progress, signal: shutdown.signal });
   } catch (error) {
     // Node.js reports an interrupted step as "The operation was aborted", without the reason.
@@ -229,6 +235,18 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
     throw error;
   } finally {
     progress.close();
+  }
+}
+
+async function waitForKeyFiles(
+  { key, encryption }: Pick<CommonJobConfig, "key" | "encryption">,
+  { progress, signal }: CommandDependencies,
+): Promise<void> {
+  for (const file of [key, encryption && "file" in encryption ? encryption.file : undefined]) {
+    if (file === undefined) continue;
+    progress.part?.(`(waiting for key file ${file})`);
+    await waitForKeyFile(file, { timeoutMs: KEY_FILE_TIMEOUT_MS, signal });
+    progress.phase("starting");
   }
 }
 

@@ -8,12 +8,14 @@ import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { addKeyProvider, selectKeyProvider } from "../../core/cluster/keyProvider";
 import { buildPodTemplate, buildLostNodeTolerations } from "../../core/cluster/pods/pod";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import {
   getJobServiceAccountName,
   BACKUP_POD_PATHS,
   buildJobName,
+  locateBackupEncryptionKey,
   mountBackupEncryptionKey,
   buildBackupPodMetadata,
   buildStoreOnlyContainer,
@@ -81,7 +83,7 @@ export function buildArchiverCommand(input: ArchiverDeploymentInput): BackupComm
   const { name: c, namespace } = cluster.metadata;
   const config: ArchiverConfig = {
     store: buildStoreConfig(place.place),
-    ...(cluster.spec.backup?.encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
+    ...locateBackupEncryptionKey(cluster),
     clusterId: getBackupFolder(cluster, clusterId),
     source: buildSource(input),
     members: [
@@ -97,8 +99,13 @@ export function buildArchiverCommand(input: ArchiverDeploymentInput): BackupComm
     keepMs: asked.keepMs,
   };
   const labels = buildClusterLabels(c, ARCHIVER_COMPONENT);
-  return { name: getArchiverAccountName(cluster), labels, command: "archive", config, store: place };
+  const { serviceAccountName } = selectArchiverKeyProvider(cluster) ?? {};
+  const name = getArchiverAccountName(cluster);
+  return { name, labels, command: "archive", config, store: place, serviceAccountName };
 }
+
+const selectArchiverKeyProvider = ({ spec }: DefaultedCluster) =>
+  selectKeyProvider(spec, [spec.backup?.encryption]);
 
 export function buildArchiverDeployment(
   input: ArchiverDeploymentInput,
@@ -130,7 +137,10 @@ export function buildArchiverDeployment(
         metadata: { labels, annotations: { ...annotations, ...SAFE_TO_EVICT } },
         recipe: {
           cluster,
-          options: { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+          options: addKeyProvider(
+            { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+            selectArchiverKeyProvider(cluster),
+          ),
           account: { serviceAccountName: getJobServiceAccountName(program) },
           graceSeconds: GRACE_SECONDS,
           container: buildStoreOnlyContainer(program, {

@@ -18,6 +18,7 @@ import { ensureFullStop } from "../jobs/progress";
 import type { BackupRecordStore } from "./kind";
 import {
   BACKUP_POD_PATHS,
+  locateBackupEncryptionKey,
   BACKUP_JOB_RESOURCES,
   buildMysqldJob,
   buildJobName,
@@ -346,12 +347,12 @@ function buildJobInput(
   { place, source, path }: BackupInputs,
 ): BackupJobInput {
   const { cluster, name: clusterName, namespace, clusterId } = context;
-  const { rateLimit, encryption, compression, parallel = 1 } = cluster.spec.backup ?? {};
+  const { rateLimit, compression, parallel = 1 } = cluster.spec.backup ?? {};
   const { name: instance, serves, port } = source;
   const { databases } = backup.spec;
   const config: DumpJobConfig = {
     store: buildStoreConfig(place.place),
-    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
+    ...locateBackupEncryptionKey(cluster),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
     ...(parallel > 1 && { parallel }),
     cluster: clusterName,

@@ -21,7 +21,7 @@ import { getAccountName, MYSQLUSER_KIND, type MySQLUser } from "../../../api/kin
 import { API_VERSION } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { formatStoreUrl } from "../../../api/kinds/storeLocation";
-import { BACKUP_POD_PATHS, mountBackupEncryptionKey } from "../jobs/jobs";
+import { locateBackupEncryptionKey, mountBackupEncryptionKey } from "../jobs/jobs";
 import { buildStoreConfig } from "../jobs/stores";
 import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
 import type { SuccessfulJobResult } from "../jobs/progress";
@@ -135,7 +135,6 @@ async function planRestoreJob(
   const { backup, to, skipGtids } = restoreSpec;
   const location = formatStoreUrl(place.place, path);
   const declared = await listManagedAccounts(context);
-  const { encryption } = cluster.spec.backup ?? {};
   const config: RestoreJobConfig = {
     store: buildStoreConfig(place.place),
     path,
@@ -143,7 +142,7 @@ async function planRestoreJob(
     options: selectSchemaAffectingOptions(observed.options ?? {}),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
-    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
+    ...locateBackupEncryptionKey(cluster),
     ...(snapshot && { snapshot: POD_PATHS.data }),
     ...(cluster.spec.replicaOf && { follows: true }),
   };

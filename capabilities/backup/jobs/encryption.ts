@@ -2,27 +2,26 @@
  * Gives a Job's mysqld the cluster's keyring, so that it can read encrypted data and writes none in
  * plaintext. Pure.
  */
-import type { KeyringSecretConfig } from "../../../api/wire/backups";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { KeyringConfig } from "../../../api/wire/backups";
 import { POD_PATHS } from "../../../api/wire/paths";
-import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { KEYRING_MEMORY_VOLUME, buildKeyringSecretVolume } from "../../core/cluster/keyring";
+import { KEYRING_MEMORY_VOLUME, buildKeyringSecretVolumes, toKeyReference } from "../../core/cluster/keyring";
 import type { PodVolumes } from "../../core/cluster/pods/volumes";
 
 interface JobParts {
   /** Merged into the Job's configuration. */
-  readonly config: { readonly encryption?: KeyringSecretConfig };
+  readonly config: { readonly encryption?: KeyringConfig };
   readonly secrets: readonly PodVolumes[];
   readonly memory: readonly PodVolumes[];
 }
 
-export function buildJobKeyringSettings({ spec }: DefaultedCluster): JobParts {
-  if (spec.encryption === undefined) return { config: {}, secrets: [], memory: [] };
-  const { keyring } = spec.encryption;
-  const { secretName, key = "key" } = keyring;
-  const { keyringSecret: secret, keyring: folder } = POD_PATHS;
+export function buildJobKeyringSettings(encryption: MySQLClusterSpec["encryption"]): JobParts {
+  if (encryption === undefined) return { config: {}, secrets: [], memory: [] };
+  const reference = toKeyReference(encryption.keyring);
+  const source = "file" in reference ? reference : { ...reference, secret: POD_PATHS.keyringSecret };
   return {
-    config: { encryption: { secretName, key, secret, folder } },
-    secrets: [buildKeyringSecretVolume(keyring)],
+    config: { encryption: { ...source, folder: POD_PATHS.keyring } },
+    secrets: buildKeyringSecretVolumes(reference),
     memory: [KEYRING_MEMORY_VOLUME],
   };
 }

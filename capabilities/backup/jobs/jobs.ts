@@ -5,6 +5,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { POD_ENV, POD_PATHS, REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { addKeyProviderToJob, selectKeyProvider } from "../../core/cluster/keyProvider";
 import {
   buildPodTemplate,
   buildDownwardApiEnvVar,
@@ -91,6 +92,8 @@ export interface BackupCommandInput {
     | "link";
   readonly config: object;
   readonly store: ResolvedBackupStore;
+  /** An existing ServiceAccount to use instead of the workload's own. */
+  readonly serviceAccountName?: string | undefined;
 }
 
 export interface BackupJobInput extends BackupCommandInput {
@@ -178,7 +181,11 @@ export interface MysqldJobOptions {
 export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions): Job {
   const { cluster, settings, resources, asMember, data, dataPath } = engine;
   const { affinity, pod }: JobPlacement = asMember ?? buildBackupPodOptions(cluster);
-  const keyring = buildJobKeyringSettings(cluster);
+  // Swapping databases reads no data, and must not depend on a key provider.
+  const encryption = input.command === "exchange" ? undefined : cluster.spec.encryption;
+  const keyring = buildJobKeyringSettings(encryption);
+  const backupKey = "key" in input.config ? cluster.spec.backup?.encryption : undefined;
+  const provider = selectKeyProvider(cluster.spec, [encryption?.keyring, backupKey]);
   const inputWithKeyring = { ...input, config: { ...input.config, ...keyring.config } };
   const programContainer = buildBaseContainer(input, applyConfiguredMemoryLimit(resources, cluster));
   const { terminationGracePeriodSeconds: graceSeconds } = pod ?? {};
@@ -186,11 +193,12 @@ export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions):
     ...(graceSeconds !== undefined && { graceSeconds }),
     cluster,
     ...addStoreVolumeAffinity(input.store, affinity, cluster),
-    options: pod ?? {},
-    // The store's ServiceAccount takes precedence because it carries the workload identity.
+    options: addKeyProviderToJob(pod ?? {}, provider),
     account: {
-      serviceAccountName:
-        input.store.place.serviceAccountName ?? pod?.serviceAccountName ?? getJobServiceAccountName(input),
+      serviceAccountName: getJobServiceAccountName({
+        ...input,
+        serviceAccountName: pod?.serviceAccountName ?? provider?.serviceAccountName,
+      }),
     },
     container: {
       ...programContainer,
@@ -214,9 +222,10 @@ const listRequiredFiles = ({ command }: BackupCommandInput): string[] => [
   ...(command === "init" ? ["import.sed"] : []),
 ];
 
-/** Returns the store's ServiceAccount, which carries the workload identity, or otherwise the Job's own. */
-export const getJobServiceAccountName = ({ store, name }: Pick<BackupJobInput, "store" | "name">): string =>
-  store.place.serviceAccountName ?? name;
+/** The store's ServiceAccount takes precedence, because it carries the workload identity. */
+export const getJobServiceAccountName = (
+  input: Pick<BackupJobInput, "store" | "name" | "serviceAccountName">,
+): string => input.store.place.serviceAccountName ?? input.serviceAccountName ?? input.name;
 
 /** The pod reads its configuration from one of these annotations. */
 export function buildBackupPodMetadata({
@@ -318,11 +327,16 @@ export function mountReplicationCredentials(cluster: string): readonly PodVolume
   ];
 }
 
-/** Mounts the backup encryption key as the only file in its directory. */
-export function mountBackupEncryptionKey({ spec }: DefaultedCluster): readonly PodVolumes[] {
+/** Returns the part of a pod's configuration that locates the backup encryption key. */
+export function locateBackupEncryptionKey({ spec }: DefaultedCluster): { readonly key?: string } {
   const { encryption } = spec.backup ?? {};
-  if (encryption === undefined) return [];
-  const { secretName, key = "key" } = encryption;
+  return encryption === undefined ? {} : { key: encryption.file ?? `${BACKUP_POD_PATHS.key}/key` };
+}
+
+/** Mounts the backup encryption key from its Secret, as the only file in its directory. */
+export function mountBackupEncryptionKey({ spec }: DefaultedCluster): readonly PodVolumes[] {
+  const { secretName, key = "key" } = spec.backup?.encryption ?? {};
+  if (secretName === undefined) return [];
   const items = [{ key, path: "key" }];
   return [
     mountReadOnly(

@@ -4,7 +4,7 @@ import { parseQuantity } from "../../../api/kinds/quantity";
 import type { RestoreJobConfig } from "../../../api/wire/backups";
 import type { OwnerReference } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/run/context";
-import { BACKUP_POD_PATHS } from "./jobs";
+import { locateBackupEncryptionKey } from "./jobs";
 import { describeJobRejection } from "./launch";
 import type { ResolvedRestoreSource } from "./restoreSource";
 import { SNAPSHOT_MOUNT_PATH } from "./snapshots";
@@ -16,11 +16,11 @@ export function buildRestoreJobConfig(
   { spec: { to, skipGtids } }: { readonly spec: Pick<RestoreJobConfig, "to" | "skipGtids"> },
   { place, path, snapshot }: ResolvedRestoreSource,
 ): Omit<RestoreJobConfig, "data"> {
-  const { encryption, rateLimit } = cluster.spec.backup ?? {};
+  const { rateLimit } = cluster.spec.backup ?? {};
   return {
     store: buildStoreConfig(place.place),
     path,
-    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
+    ...locateBackupEncryptionKey(cluster),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),

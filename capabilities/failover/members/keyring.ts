@@ -12,10 +12,9 @@ export function buildKeyringConditions({
 }: ClusterStatusContext): readonly ConditionFinding[] {
   const { encryption } = cluster.spec;
   if (encryption === undefined) return [];
-  return [
-    ...reportUnusableKey(members.answers),
-    ...reportKeyRotation(members.answers, encryption.keyring.key ?? "key"),
-  ];
+  const { file, key = "key" } = encryption.keyring;
+  const formerPlace = file === undefined ? `the Secret as ${key}.former` : `${file}.former`;
+  return [...reportUnusableKey(members.answers), ...reportKeyRotation(members.answers, formerPlace)];
 }
 
 /**
@@ -33,10 +32,10 @@ function reportUnusableKey(members: readonly MemberStatus[]): ConditionFinding[]
   ];
 }
 
-/** Pods can see a changed Secret minutes apart. */
-function reportKeyRotation(members: readonly MemberStatus[], key: string): ConditionFinding[] {
+/** Pods can see a changed key minutes apart. */
+function reportKeyRotation(members: readonly MemberStatus[], formerPlace: string): ConditionFinding[] {
   const keys = new Set(members.flatMap(({ keyring }) => keyring?.closedBy ?? []));
   if (keys.size < 2) return [];
-  const message = `The encryption key is being rotated. Keep the previous key in the Secret as ${key}.former until the rotation completes.`;
+  const message = `The encryption key is being rotated. Keep the previous key in ${formerPlace} until the rotation completes.`;
   return [{ type: "Reconciling", status: "True", reason: "Updating", message }];
 }

@@ -14,10 +14,15 @@ import {
 } from "../../../api/wire/link";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
-import { BACKUP_POD_PATHS, mountBackupEncryptionKey, buildBackupPodMetadata } from "../../backup/jobs/jobs";
+import {
+  locateBackupEncryptionKey,
+  mountBackupEncryptionKey,
+  buildBackupPodMetadata,
+} from "../../backup/jobs/jobs";
 import { buildStoreConfig, buildStoreVolumes, type ResolvedBackupStore } from "../../backup/jobs/stores";
 import { addStoreVolumeAffinity } from "../../backup/jobs/sameNode";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { addKeyProvider, selectKeyProvider } from "../../core/cluster/keyProvider";
 import { buildPodTemplate, buildLostNodeTolerations } from "../../core/cluster/pods/pod";
 import {
   buildAnnotationVolumeItem,
@@ -90,7 +95,7 @@ export function buildReplicationLinkSource(
   const { primary: source, clusterId, agents } = site;
   // A remote source is known only by its ID. Following one of its copies instead could replicate a drill.
   const folder = site.cluster ? getBackupFolder(site.cluster, clusterId) : clusterId;
-  const key = cluster.spec.backup?.encryption && { key: `${BACKUP_POD_PATHS.key}/key` };
+  const key = locateBackupEncryptionKey(cluster);
   return {
     config: {
       ...(source && { live: { source, account: SOURCE_CREDENTIALS_PATH, tls: SOURCE_CREDENTIALS_PATH } }),
@@ -120,6 +125,8 @@ export function buildReplicationLinkDeployment(
   const { store = { place: {} } } = source;
   const config = { ...source.config, ...LISTENER_CONFIG };
   const { tolerations = [] } = cluster.spec.pod;
+  // Only the source's archive is encrypted.
+  const provider = source.store && selectKeyProvider(cluster.spec, [cluster.spec.backup?.encryption]);
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -145,10 +152,11 @@ export function buildReplicationLinkDeployment(
         }),
         recipe: {
           cluster,
-          options: { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+          options: addKeyProvider({ tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] }, provider),
           account: {
-            serviceAccountName: store.place.serviceAccountName,
-            automountServiceAccountToken: false,
+            serviceAccountName: store.place.serviceAccountName ?? provider?.serviceAccountName,
+            // A key provider logs in with the token.
+            automountServiceAccountToken: provider !== undefined,
           },
           ...addStoreVolumeAffinity(store),
           graceSeconds: GRACE_SECONDS,

@@ -15,6 +15,7 @@ import { findAbsentScheduler, findPodProblem } from "../../core/cluster/podProbl
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { getRequestedPodResources, getActualPodResources } from "../../core/cluster/podResize";
 import { findCrashingContainer } from "./crashingContainers";
+import { findKeyProviderWait } from "./encryption";
 
 /** Uses the labels, so it also works for a member that is no longer in the spec. */
 export function inferMemberFromStatefulSet(clusterName: string, { metadata }: StatefulSet): DeclaredMember {
@@ -87,7 +88,11 @@ function observeTermination(
 }
 
 function observeStartup(pod: Pod, now: Date): Pick<ObservedPod, "trouble" | "neverStarted"> {
-  const trouble = findCrashingContainer(pod, now) ?? findPodProblem(pod) ?? findAbsentScheduler(pod, now);
+  const trouble =
+    findCrashingContainer(pod, now) ??
+    findPodProblem(pod) ??
+    findAbsentScheduler(pod, now) ??
+    findKeyProviderWait(pod, now);
   const { phase, containerStatuses = [] } = pod.status ?? {};
   const hasRun = containerStatuses.some(
     ({ state, lastState }) => state?.running ?? state?.terminated ?? lastState?.terminated,

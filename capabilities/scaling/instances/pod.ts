@@ -20,6 +20,7 @@ import { getOptionSetName } from "../../../api/plan/groups";
 import { serializePodTemplateFields } from "../../../api/plan/rollout";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/configFiles";
+import { addKeyProvider, selectKeyProvider } from "../../core/cluster/keyProvider";
 import type { MyCnfOptions } from "../../core/cluster/options";
 import {
   buildPodTemplate,
@@ -95,6 +96,8 @@ export function buildMemberPodTemplate(input: MemberPodInput): V1PodTemplateSpec
   const { pod } = cluster.spec;
   const options: Record<string, string> =
     member.kind === "witness" ? {} : { [STARTUP_OPTIONS_ANNOTATION]: JSON.stringify(input.options) };
+  const { affinity, options: podOptions = {} } = buildScheduling(input);
+  const provider = selectKeyProvider(cluster.spec, [cluster.spec.encryption?.keyring]);
   const template = buildPodTemplate({
     settings,
     metadata: {
@@ -108,7 +111,8 @@ export function buildMemberPodTemplate(input: MemberPodInput): V1PodTemplateSpec
       hasServiceLinks: true,
       graceSeconds: pod.terminationGracePeriodSeconds,
       cluster,
-      ...buildScheduling(input),
+      affinity,
+      options: addKeyProvider(podOptions, provider),
       container: buildMysqlContainer(input),
     },
   });

@@ -64,7 +64,7 @@ export function buildInPlaceRestore(
  */
 const COPIED_FIELDS = [
   ...["version", "image", "imagePullPolicy", "imagePullSecrets", "instances", "witness", "resources"],
-  ...["storage", "config", "pod", "tls", "encryption", "backup", "networkPolicy"],
+  ...["storage", "config", "pod", "tls", "encryption", "keyProvider", "backup", "networkPolicy"],
 ] as readonly (keyof MySQLClusterSpec)[];
 
 /** Builds a new cluster with the source's settings, bootstrapped from its backup. */

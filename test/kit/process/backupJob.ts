@@ -5,7 +5,7 @@ import { join } from "node:path";
 import {
   buildBackupPath,
   type BackupJobConfig,
-  type KeyringSecretConfig,
+  type KeyringConfig,
   type BackupJobResult,
   type RestoreJobConfig,
   type BackupStoreConfig,
@@ -135,7 +135,7 @@ export function prepareBackupJobConfig(
 export const buildJobEncryptionConfig = (
   { directory, name }: LoopbackCluster,
   job: string,
-): KeyringSecretConfig => ({
+): KeyringConfig => ({
   secretName: `${name}-keyring`,
   key: "key",
   secret: join(directory, "keyring"),

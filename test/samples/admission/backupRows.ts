@@ -5,6 +5,18 @@ export const BACKUP_REJECTION_ROWS = [
     says: "spec.backup.stores[main]: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got s3, pvc. Set exactly one.",
   },
   {
+    what: "an encryption key in both a Secret and a file, or in neither",
+    says: "spec.encryption.keyring: requires exactly one of secretName, file. Set exactly one.",
+  },
+  {
+    what: "a key file with a relative path",
+    says: "must be an absolute path of letters, digits, dots, dashes and underscores; got keys/keyring. Use a path such as /keys/keyring.",
+  },
+  {
+    what: "a key file that no volume provides",
+    says: "spec.encryption.keyring.file: is not in a volume of spec.keyProvider; got /keys/keyring. Add its directory to spec.keyProvider.volumeMounts.",
+  },
+  {
     what: "a MySQLBackupStore that does not allow the namespace",
     says: "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shared.",
   },

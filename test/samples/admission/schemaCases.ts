@@ -206,6 +206,18 @@ export const SCHEMA_REJECTION_CASES: readonly AdmissionCase[] = [
     says: "spec.backup.stores[main]: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got s3, pvc. Set exactly one.",
   },
   {
+    create: clusterFixture({ encryption: { keyring: { secretName: "key", file: "/keys/keyring" } } }),
+    says: "spec.encryption.keyring: requires exactly one of secretName, file. Set exactly one.",
+  },
+  {
+    create: clusterFixture({ backup: { encryption: {} } }),
+    says: "spec.backup.encryption: requires exactly one of secretName, file. Set exactly one.",
+  },
+  {
+    create: clusterFixture({ encryption: { keyring: { file: "keys/keyring" } } }),
+    says: "must be an absolute path of letters, digits, dots, dashes and underscores; got keys/keyring. Use a path such as /keys/keyring.",
+  },
+  {
     create: clusterFixture({ failover: { electionTimeout: "300ms" } }),
     says: "spec.failover.electionTimeout: must be 4 x heartbeat or more; got 300ms. Set 600ms.",
   },

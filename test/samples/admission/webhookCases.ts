@@ -191,6 +191,10 @@ export const WEBHOOK_REJECTION_CASES: readonly AdmissionCase[] = [
     says: "shop has deletion protection enabled. Set spec.deletion.protect: false first.",
   },
   {
+    create: clusterFixture({ encryption: { keyring: { file: "/keys/keyring" } } }),
+    says: "spec.encryption.keyring.file: is not in a volume of spec.keyProvider; got /keys/keyring. Add its directory to spec.keyProvider.volumeMounts.",
+  },
+  {
     there: [clusterFixture()],
     create: resourceFixture("MySQLDatabase", { encrypted: true }),
     says: "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or use an encrypted cluster.",

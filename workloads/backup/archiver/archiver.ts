@@ -8,7 +8,7 @@ import type { ArchiveHolds } from "../../../api/wire/archiveHolds";
 import type { ArchiveState } from "../../../api/wire/archiveState";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { computeBackoffMs } from "../../../lib/backoff";
-import { readBackupKey } from "../catalog/encryption";
+import { hasBackupKeyChanged, readBackupKey } from "../catalog/encryption";
 import { openBackupStore } from "../store/open";
 import type { ArchiveStartPoint } from "./startPoint";
 import { CommittedGtidPoller } from "./committedGtidPoller";
@@ -57,7 +57,10 @@ class Archiver {
     this.gapFiller = new ArchiveGapFiller(config);
   }
 
-  /** Archives until an error occurs, and reports that error. @returns the number of successful rounds */
+  /**
+   * Archives until the key changes or an error occurs, and reports that error.
+   * @returns the number of successful rounds
+   */
   async attempt(): Promise<number> {
     const { config, around: dependencies, maintenance } = this;
     let rounds = 0;
@@ -91,7 +94,8 @@ class Archiver {
       await checked.refresh();
       checked.close();
       for (let isLast = false; !isLast; rounds += 1) {
-        isLast = dependencies.signal.aborted;
+        // New backups use a replaced key at once, and can replay only segments that have the same key.
+        isLast = dependencies.signal.aborted || (await hasBackupKeyChanged(config.key, key));
         // The first round immediately stores the backlog from before this attempt.
         await session.runRound(rounds === 0 ? 0 : config.intervalMs);
         await maintenance.update(access, session.standing);

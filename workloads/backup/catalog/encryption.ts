@@ -4,10 +4,10 @@
  * a part or manifest that was changed, left out or replaced is detected.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { toCanonicalJson } from "../../../api/kinds/sortedJson";
 import type { BackupManifest } from "../../../api/wire/backups";
 import { formatCount } from "../../../lib/formatCount";
+import { describeMissingKeyFile, readKeyFile } from "../../../lib/keyring/keyFile";
 import { describeBackupPathMismatch, type ManifestOrigin } from "./pathCheck";
 
 /** An object that can be signed: a backup manifest, a segment manifest or an archive checkpoint. */
@@ -27,9 +27,22 @@ export function parseBackupKey(text: string): Buffer {
   return Buffer.from(digits, "hex");
 }
 
-/** Reads the Job's key file. Without a file, nothing is encrypted. @throws BackupKeyError */
-export const readBackupKey = async (file: string | undefined): Promise<Buffer | undefined> =>
-  file === undefined ? undefined : parseBackupKey(await readFile(file, "utf8"));
+/** Reads the Job's key file. Without a file, nothing is encrypted. @throws Error if the key is unusable */
+export async function readBackupKey(file: string | undefined): Promise<Buffer | undefined> {
+  if (file === undefined) return undefined;
+  const content = await readKeyFile(file);
+  if (content === undefined) throw new BackupKeyError(describeMissingKeyFile(file));
+  return parseBackupKey(content.toString("utf8"));
+}
+
+/** A missing or invalid file is not a new key, so that a running program can continue with the one that it has. */
+export async function hasBackupKeyChanged(
+  file: string | undefined,
+  key: Buffer | undefined,
+): Promise<boolean> {
+  const current = await readBackupKey(file).catch(() => undefined);
+  return current !== undefined && key !== undefined && !current.equals(key);
+}
 
 const computeHmac = (key: Buffer, text: string): Buffer => createHmac("sha256", key).update(text).digest();
 

@@ -7,6 +7,7 @@ import type { V1Container, V1ContainerStatus, V1PodSpec } from "@kubernetes/clie
 import { ANNOTATION, LABEL } from "../../../../api/kinds/labels";
 import { toCanonicalJson } from "../../../../api/kinds/sortedJson";
 import type { Pod } from "../../../../lib/kube/objects";
+import { VAULT_INJECTOR_PREFIX } from "../../cluster/keyProvider";
 import { renderMyCnf, type MyCnfOptions } from "../../cluster/options";
 import { findPodProblem, SCHEDULER_TIMEOUT_MS } from "../../cluster/podProblem";
 import { buildAnnotationVolumeItem } from "../../cluster/pods/volumes";
@@ -67,12 +68,15 @@ const APPARMOR_PREFIX = "container.apparmor.security.beta.kubernetes.io/";
 
 export const isPorpoiseKey = (key: string): boolean => key.startsWith("porpoise.dev/");
 
-/** Policies and injectors read these. Kubernetes rejects an AppArmor profile for a container that is absent. */
+/**
+ * Policies and injectors read these. Kubernetes rejects an AppArmor profile for a container that is absent, and
+ * the Vault Agent Injector rejects a pod without a ServiceAccount token.
+ */
 function selectUserAnnotations({ metadata }: PodWithSpec, trial: V1PodSpec): Record<string, string> {
   const applies = (key: string): boolean =>
     key.startsWith(APPARMOR_PREFIX)
       ? trial.containers.some(({ name }) => key === `${APPARMOR_PREFIX}${name}`)
-      : !isPorpoiseKey(key);
+      : !isPorpoiseKey(key) && !key.startsWith(VAULT_INJECTOR_PREFIX);
   return Object.fromEntries(Object.entries(metadata.annotations ?? {}).filter(([key]) => applies(key)));
 }
 

@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { validateContainersAndVolumes } from "./containers";
+
+const volumes = [{ name: "keys" }];
+const volumeMounts = [{ name: "keys", mountPath: "/keys/" }];
+const sidecar = { name: "agent", image: "vault", volumeMounts };
+const keyProvider = { sidecars: [sidecar], volumes, volumeMounts };
+const withKeyring = (file: string, more: object = {}): MySQLClusterSpec => ({
+  encryption: { keyring: { file } },
+  keyProvider: { ...keyProvider, ...more },
+});
+const VALID = withKeyring("/keys/keyring");
+
+test.each<[string, MySQLClusterSpec, string[]]>([
+  ["a sidecar", VALID, []],
+  ["an injector", withKeyring("/vault/secrets/key", { annotations: { inject: "true" } }), []],
+  [
+    "a mistyped directory",
+    withKeyring("/key/keyring"),
+    ["spec.encryption.keyring.file: is not in a volume of spec.keyProvider"],
+  ],
+  [
+    "a file without a provider",
+    { backup: { encryption: { file: "/keys/backup" } } },
+    ["spec.backup.encryption.file: is not in a volume"],
+  ],
+  ["a provider without a file", { keyProvider }, ["advice: has no effect"]],
+  ["a key on the data volume", withKeyring("/data/key"), ["file: is in a reserved directory"]],
+  ["a mounted file", withKeyring("/keys"), ["file: is itself a mount"]],
+  [
+    "a container name that Jobs use",
+    withKeyring("/keys/keyring", { sidecars: [{ ...sidecar, name: "backup" }] }),
+    ["spec.keyProvider.sidecars[0].name: is reserved"],
+  ],
+  [
+    "a mount of the data volume, which Jobs lack",
+    withKeyring("/keys/keyring", {
+      sidecars: [{ ...sidecar, volumeMounts: [{ name: "data", readOnly: true }] }],
+    }),
+    ["spec.keyProvider.sidecars[0].volumeMounts[0].name: is reserved"],
+  ],
+  [
+    "the same settings in a Job's pod",
+    { ...VALID, backup: { job: { pod: keyProvider } } },
+    ["sidecars[0].name: is already used", "volumes[0].name: is already used", "mountPath: is already used"],
+  ],
+])("validates key files with %s", (_, spec, expected) => {
+  const problems = validateContainersAndVolumes({ next: buildShopCluster(spec), facts: {} });
+  expect(problems.map(formatValidationProblem)).toEqual(
+    expected.map((text): unknown => expect.stringContaining(text)),
+  );
+});
