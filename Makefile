@@ -238,6 +238,9 @@ bench-transaction-search: $(DEPS) ## Compare kubectl porpoise transactions with 
 bench-migration-speed: $(DEPS) ## Compare a migration's speed with mysqldump, mydumper and a plain replica (no sandbox) ## GIB=2 ONLY=copy,catch-up,memory
 	@$(TSX) test/bench/migration/main.ts
 
+bench-import: $(DEPS) ## Compare kubectl porpoise import with piping the same dump into mysql ## MIB=1024 ROUNDS=3 DEPLOYED=1 (use the running operator)
+	@$(TSX) test/bench/import.ts
+
 bench-warm-cache: $(DEPS) ## Count a new primary's disk reads with and without the former primary's page list (no sandbox) ## N=1
 	@$(TSX) test/bench/warmCache/main.ts
 

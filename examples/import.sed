@@ -2,10 +2,13 @@
 #
 #   LC_ALL=C sed -Ef examples/import.sed shop.sql
 #
-# Row data is not modified, only the statements that the dump tool generated.
+# `kubectl porpoise import` makes the same conversions without this script, and understands any layout. This script
+# matches lines. It skips those that start a statement that writes rows, or that start a row.
 
 /^(INSERT|REPLACE) /b
-/^[(,]/b
+/^[[:blank:]]*(VALUES *)?[(,]/{
+/^[ (]*PARTITION /!b
+}
 
 # Remove text added by a shell, and a command for the MariaDB client.
 /^(mysqldump|mariadb-dump): /d
@@ -50,9 +53,9 @@ SET SQL_MODE=DEFAULT;
 # Convert all tables to InnoDB.
 /^( ?\)|[ (]*PARTITION |\/\*!50100 PARTITION )/{
 s/ENGINE *= *(MyISAM|MRG_MyISAM|MEMORY|Aria|ARCHIVE|CSV|BLACKHOLE|FEDERATED)/ENGINE=InnoDB/
-s/^([^']*) ROW_FORMAT=(FIXED|PAGE)/\1/
-s/^([^']*) PAGE_CHECKSUM=[01]/\1/
-s/^([^']*) TRANSACTIONAL=[01]/\1/
+s/^(([^']|'[^']*')*) ROW_FORMAT *= *(FIXED|Fixed|PAGE|Page)/\1/
+s/^(([^']|'[^']*')*) PAGE_CHECKSUM *= *[01]/\1/
+s/^(([^']|'[^']*')*) TRANSACTIONAL *= *[01]/\1/
 }
 
 # The cluster's spec decides whether tables are encrypted.
@@ -67,7 +70,7 @@ s/([a-z0-9]_)nopad_(ci|bin)/\1\2/g
 
 # MySQL requires parentheses around a default expression.
 /^  `/{
-/ DEFAULT current_timestamp\(/!s/ DEFAULT ([a-z_0-9]+\([^']*\))( COMMENT .*|,?)$/ DEFAULT (\1)\2/
+/` (timestamp|datetime)[ (].*DEFAULT current_timestamp\(/!s/ DEFAULT ([a-z_0-9]+\([^']*\))( COMMENT .*|,?)$/ DEFAULT (\1)\2/
 }
 
 # MariaDB dumps include values for generated columns, which MySQL rejects. Create ordinary columns and convert them

@@ -1,7 +1,12 @@
-/** Tests what examples/import.sed changes in a dump, and that it leaves row data unchanged. */
+/** Tests what examples/import.sed changes in a dump, and that the import filter makes the same changes. */
 import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { describe, expect, test } from "vitest";
+import { filterDump } from "../lib/sqlDump/importFilter";
+import { formatSqlPiece, splitSqlStream, type SqlPiece } from "../lib/sqlDump/statements";
+import { LAYOUT_NOTES, readLayoutDump } from "./dumps/layouts";
 
 const SCRIPT = join(__dirname, "..", "examples", "import.sed");
 
@@ -26,7 +31,7 @@ DROP TABLE IF EXISTS \`t\`;
 SET @@SESSION.SQL_LOG_BIN = @MYSQLDUMP_TEMP_LOG_BIN;
 `;
 
-test("the import filter removes only the binary log settings from a header", () => {
+test("import.sed removes only the binary log settings from a header", () => {
   expect(filtered(HEADER).split("\n")).toEqual([
     "-- MySQL dump 10.13  Distrib 8.4.5, for Linux (x86_64)",
     "/*!50503 SET NAMES utf8mb4 */;",
@@ -37,7 +42,7 @@ test("the import filter removes only the binary log settings from a header", () 
   ]);
 });
 
-describe("the import filter rewrites", () => {
+describe("import.sed rewrites", () => {
   const cases: readonly (readonly [line: string, becomes: string])[] = [
     [
       "/*!50013 DEFINER=`a`@`10.%` SQL SECURITY DEFINER */",
@@ -79,6 +84,19 @@ describe("the import filter rewrites", () => {
     ],
     [") ENGINE=InnoDB COMMENT='x' /*!80016 ENCRYPTION='Y' */;", ") ENGINE=InnoDB COMMENT='x';"],
     [") ENGINE=InnoDB COMMENT='a=''Y''' ENCRYPTION='N';", ") ENGINE=InnoDB COMMENT='a=''Y''';"],
+    [
+      ") ENGINE = MyISAM COMMENT = 'x ROW_FORMAT = Fixed' ROW_FORMAT = Fixed;",
+      ") ENGINE=InnoDB COMMENT = 'x ROW_FORMAT = Fixed';",
+    ],
+    [
+      "(PARTITION p0 VALUES LESS THAN (5) ENGINE = MyISAM,",
+      "(PARTITION p0 VALUES LESS THAN (5) ENGINE=InnoDB,",
+    ],
+    [
+      "  `a` date NOT NULL DEFAULT current_timestamp(),",
+      "  `a` date NOT NULL DEFAULT (current_timestamp()),",
+    ],
+    ["  `a` datetime(3) DEFAULT current_timestamp(3),", "  `a` datetime(3) DEFAULT current_timestamp(3),"],
     ["  `a` text COLLATE utf8mb4_uca1400_german2_as_ci,", "  `a` text COLLATE utf8mb4_0900_as_ci,"],
     ["  `a` text COLLATE utf8mb4_general_nopad_ci,", "  `a` text COLLATE utf8mb4_general_ci,"],
   ];
@@ -92,18 +110,18 @@ test.each([
   "mysqldump: [Warning] Using a password on the command line interface can be insecure.",
   "/*!50606 SET GLOBAL INNODB_STATS_AUTO_RECALC=OFF */;",
   "CHANGE MASTER TO MASTER_LOG_FILE='binlog.000003', MASTER_LOG_POS=157;",
-])("the import filter removes %s", (line) => {
+])("import.sed removes %s", (line) => {
   expect(filtered(`${line}\nSELECT 1;\n`)).toBe("SELECT 1;\n");
 });
 
-test("the import filter removes the system databases", () => {
+test("import.sed removes the system databases", () => {
   const database = (name: string): string =>
     `CREATE DATABASE /*!32312 IF NOT EXISTS*/ \`${name}\`;\n\nUSE \`${name}\`;\nDROP TABLE IF EXISTS \`user\`;\n`;
   const all = ["a", "mysql", "porpoise", "shop", "sys"].map(database).join("");
   expect(filtered(all)).toBe(`${database("a")}${database("shop")}`);
 });
 
-test("the import filter converts MariaDB's generated columns after their rows are loaded", () => {
+test("import.sed converts MariaDB's generated columns after their rows are loaded", () => {
   const table = [
     "CREATE TABLE `t` (",
     "  `a` int(11) DEFAULT NULL,",
@@ -145,7 +163,7 @@ test("mydumper's rows load without the server's SQL mode, and its stored program
   ]);
 });
 
-test("the import filter leaves row data unchanged", () => {
+test("import.sed leaves row data unchanged", () => {
   const looksLikeADump =
     "CREATE DEFINER=`a`@`b` VIEW; ) ENGINE=MyISAM; utf8mb4_uca1400_ai_ci; sql_mode='ORACLE'";
   const rows = [
@@ -157,3 +175,35 @@ test("the import filter leaves row data unchanged", () => {
   ].join("\n");
   expect(filtered(rows)).toBe(rows);
 });
+
+test.each(["heidisql", "dbeaver"] as const)("import.sed leaves the indented rows of %s unchanged", (tool) => {
+  expect(filtered(readLayoutDump(tool))).toContain(LAYOUT_NOTES[0]);
+});
+
+async function listStatements(batches: AsyncIterable<SqlPiece[]>): Promise<string[]> {
+  const statements: string[] = [];
+  for await (const pieces of batches)
+    for (const piece of pieces) if (piece.kind === "statement") statements.push(formatSqlPiece(piece));
+  return statements;
+}
+
+const RECORDED = join(__dirname, "dumps", "recorded");
+const RECORDED_FILES = readdirSync(RECORDED)
+  .filter((server) => !server.startsWith("mydumper"))
+  .flatMap((server) => [`${server}/shop.sql`, `${server}/all.sql`]);
+
+test.each(RECORDED_FILES)(
+  "the import filter and import.sed give the same statements for %s",
+  async (name) => {
+    const dump = readFileSync(join(RECORDED, name));
+    const bySed = execFileSync("sed", ["-E", "-f", SCRIPT], {
+      input: dump,
+      env: { ...process.env, LC_ALL: "C" },
+    });
+    const expected = await listStatements(splitSqlStream(Readable.from([bySed])));
+    expect(expected.length).toBeGreaterThan(100);
+    expect(await listStatements(filterDump(Readable.from([dump]), { accounts: new Set() }))).toEqual(
+      expected,
+    );
+  },
+);

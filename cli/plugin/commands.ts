@@ -7,11 +7,14 @@ import { completionCandidatesCommand, completionCommand } from "./commands/compl
 import { consoleCommand } from "./commands/console";
 import { createClusterCommand } from "./commands/create";
 import { explainCommand } from "./commands/explain";
+import { exportCommand } from "./commands/export";
 import { failoverCommand } from "./commands/failover";
 import { fenceCommand, unfenceCommand } from "./commands/fence";
 import { helpCommand } from "./commands/help";
+import { importCommand } from "./commands/import";
 import { logsCommand } from "./commands/logs";
 import { linkCommand } from "./commands/link";
+import { portForwardCommand } from "./commands/portForward";
 import { preflightCommand } from "./commands/preflight";
 import { promoteCommand } from "./commands/promote";
 import { rebuildCommand } from "./commands/rebuild";
@@ -39,6 +42,7 @@ const INSPECTION_COMMANDS: readonly CliCommand[] = [
   statusCommand,
   auditCommand,
   sqlCommand,
+  portForwardCommand,
   topCommand,
   sessionsCommand,
   logsCommand,
@@ -69,7 +73,7 @@ const MANAGEMENT_COMMANDS: readonly CliCommand[] = [
     cancelCommand,
     killCommand,
   ],
-  ...[backupCommand, restoreCommand, usersCommand, toolboxCommand],
+  ...[backupCommand, restoreCommand, importCommand, exportCommand, usersCommand, toolboxCommand],
 ];
 
 export const PLUGIN_COMMANDS: readonly CliCommand[] = [

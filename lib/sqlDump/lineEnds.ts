@@ -6,8 +6,16 @@
 const RETURN = 0x0d;
 const LINE = 0x0a;
 
+export interface LineEndingOptions {
+  /** Leaves CRLF in place, for a caller that can tell line endings from row data. */
+  readonly keepsCrlf?: boolean;
+}
+
 /** Converts CRLF to LF. Also converts a lone CR (classic Mac OS) if the first line ends with one. */
-export async function* normaliseLineEndings(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+export async function* normaliseLineEndings(
+  source: AsyncIterable<Buffer>,
+  { keepsCrlf = false }: LineEndingOptions,
+): AsyncGenerator<Buffer> {
   let isMac: boolean | undefined;
   /** Set if the previous chunk ended with a CR that may be part of a CRLF. */
   let held = false;
@@ -16,7 +24,8 @@ export async function* normaliseLineEndings(source: AsyncIterable<Buffer>): Asyn
     held = chunk.at(-1) === RETURN;
     const whole = held ? chunk.subarray(0, -1) : chunk;
     isMac ??= hasMacLineEnding(chunk);
-    yield whole.includes(RETURN) ? normaliseChunk(whole, isMac === true) : whole;
+    const isConverted = isMac === true || !keepsCrlf;
+    yield isConverted && whole.includes(RETURN) ? normaliseChunk(whole, isMac === true) : whole;
   }
   if (held) yield Buffer.of(isMac === true ? LINE : RETURN);
 }

@@ -11,6 +11,10 @@ const REMEDIES: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [/^ERROR 1064 .*\u00a0/, "The statement contains a non-breaking space: replace it with a normal space."],
   [/ALLOW_NONEXISTENT_DEFINER/, MISSING_DEFINER_HINT],
   [/SYSTEM_VARIABLES_ADMIN/, "Set server options in spec.config instead."],
+  [
+    /^ERROR 1045 /,
+    "If the statement is GRANT ALL ON *.*, grant ALL on a database or list the privileges, because no account may have them all.",
+  ],
   [/^ERROR 1396 .*CREATE USER failed/, "The account already exists: use CREATE USER IF NOT EXISTS."],
   [/^ERROR 1193 /, "This MySQL version does not have that variable: remove the line."],
 ];

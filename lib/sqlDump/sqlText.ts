@@ -8,7 +8,7 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { getErrorMessage } from "../errorMessage";
 import { createZstdDecompressor } from "../zstd";
-import { normaliseLineEndings } from "./lineEnds";
+import { normaliseLineEndings, type LineEndingOptions } from "./lineEnds";
 
 /** The file cannot be read as SQL. The caller adds the file's name to the message. */
 export class InvalidSqlFileError extends Error {}
@@ -34,7 +34,10 @@ const START_BYTES = 512;
 const TAR_MAGIC_OFFSET = 257;
 
 /** @throws InvalidSqlFileError during iteration, or the source's error */
-export async function* decodeSqlFile(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+export async function* decodeSqlFile(
+  source: AsyncIterable<Buffer>,
+  options: LineEndingOptions = {},
+): AsyncGenerator<Buffer> {
   const { start, all } = await peekStreamStart(source);
   const magic = start.subarray(0, 16).toString("hex");
   const foreign = UNSUPPORTED_FORMATS.find(([begins]) => magic.startsWith(begins))?.[1];
@@ -43,9 +46,10 @@ export async function* decodeSqlFile(source: AsyncIterable<Buffer>): AsyncGenera
     throw new InvalidSqlFileError(
       `the file is ${foreign ?? "a tar archive"}, which is not supported. Provide SQL text, optionally compressed with gzip or zstd`,
     );
-  if (magic.startsWith(GZIP)) yield* decodeSqlFile(decompress(all, createGunzip(), "gzip"));
-  else if (magic.startsWith(ZSTD)) yield* decodeSqlFile(decompress(all, createZstdDecompressor(), "zstd"));
-  else yield* normaliseLineEndings(convertToUtf8(all, start));
+  if (magic.startsWith(GZIP)) yield* decodeSqlFile(decompress(all, createGunzip(), "gzip"), options);
+  else if (magic.startsWith(ZSTD))
+    yield* decodeSqlFile(decompress(all, createZstdDecompressor(), "zstd"), options);
+  else yield* normaliseLineEndings(convertToUtf8(all, start), options);
 }
 
 export async function peekStreamStart(

@@ -56,6 +56,7 @@ import {
 import { mutateSampleBytes, mutateSampleJson } from "./mutate";
 import { checkRowPacket, DUMP_SECTION_CORPUS, listDumpSections, ROW_PACKET_CORPUS } from "./bulkLoad";
 import { checkCorruptionLine, CORRUPTION_LINE_CORPUS } from "./corruptionMessages";
+import { checkImportFilter, IMPORT_FILTER_CORPUS } from "./importFilter";
 import * as samples from "./corpus";
 import { checkDifferentialStreams, generateDifferentialSeed } from "./differentials";
 import { checkRedaction, corruptLoggedChanges, listAllTransactions } from "./transactionSearch";
@@ -395,6 +396,12 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     generateInput: createByteMutator(samples.SQL_FILE_CORPUS),
     read: (file) =>
       assertChunkSizeIndependent((size) => collectText(decodeSqlFile(splitIntoChunks(file, size)))),
+  },
+  {
+    name: "import-filter",
+    generateInput: createByteMutator(IMPORT_FILTER_CORPUS),
+    read: (file) =>
+      assertChunkSizeIndependent((size) => checkImportFilter(file, () => splitIntoChunks(file, size))),
   },
   {
     name: "replicated-statements",

@@ -28,8 +28,8 @@ kubectl porpoise completion fish | source`,
   },
 });
 
-/** The Cobra directive that tells kubectl not to complete file names. */
-const NO_FILES = ":4";
+/** The Cobra directives that tell kubectl whether to complete file names. */
+const [FILES, NO_FILES] = [":0", ":4"];
 
 export const completionCandidatesCommand = defineCommand({
   name: COMPLETE_COMMAND_NAME,
@@ -49,7 +49,7 @@ export const completionCandidatesCommand = defineCommand({
     const all = [...words, ...names.map((name) => [name] as const)].filter(([word]) => word.startsWith(last));
     call.output.printLines([
       ...all.map(([word, help]) => (help === undefined ? word : `${word}\t${help}`)),
-      NO_FILES,
+      ask === "FILE" ? FILES : NO_FILES,
     ]);
   },
 });

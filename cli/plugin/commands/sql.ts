@@ -1,26 +1,12 @@
 import { resolveClusterArgument } from "../framework/clusters";
 import { buildKubectlConnectionFlags, runKubectl } from "../framework/kubectl";
-import type { GlobalFlagValues, FlagDefinitions } from "../framework/flags";
-import { defineCommand, type CommandInvocation } from "../framework/command";
-import {
-  SQL_SESSION_ACCOUNTS,
-  buildMysqlClientCommand,
-  selectSqlSessionTarget,
-  type SqlSessionAccount,
-} from "../sql/session";
-
-const isAccount = (name: string | undefined): name is SqlSessionAccount =>
-  (SQL_SESSION_ACCOUNTS as readonly (string | undefined)[]).includes(name);
+import type { FlagDefinitions } from "../framework/flags";
+import { defineCommand } from "../framework/command";
+import { ACCOUNT_FLAG, connectWithAccount } from "../sql/account";
+import { buildMysqlClientCommand, selectSqlSessionTarget } from "../sql/session";
 
 const FLAGS = {
-  account: {
-    type: "string",
-    short: "u",
-    value: "ACCOUNT",
-    choices: SQL_SESSION_ACCOUNTS,
-    defaultText: "app",
-    help: "MySQL account to log in as.",
-  },
+  ...ACCOUNT_FLAG,
   replica: { type: "boolean", help: "Connect to a replica instead of the primary." },
   instance: { type: "string", value: "INSTANCE", help: "Connect to this instance, for example shop-2." },
 } as const satisfies FlagDefinitions;
@@ -45,10 +31,7 @@ kubectl porpoise sql shop --replica -- -e 'SELECT count(*) FROM orders'
 # Run a script
 kubectl porpoise sql shop < changes.sql`,
   async run(call) {
-    const { account, common } = resolveAccount(call);
-    // Connect with the adjusted flags, so that a MySQL account in --as is not impersonated in Kubernetes.
-    const connection = await call.world.connect(common, (text) => call.output.printNotice(text));
-    const connected = { ...call, common, connect: async () => connection };
+    const { account, connected } = await connectWithAccount(call);
     const cluster = await resolveClusterArgument(connected, call.words[0]);
     const { replica, instance } = call.switches;
     const session = selectSqlSessionTarget(cluster, { account, replica, instance });
@@ -71,13 +54,3 @@ kubectl porpoise sql shop < changes.sql`,
     ]);
   },
 });
-
-function resolveAccount({ switches, common }: CommandInvocation<typeof FLAGS>): {
-  readonly account: SqlSessionAccount;
-  readonly common: GlobalFlagValues;
-} {
-  if (isAccount(switches.account)) return { account: switches.account, common };
-  return isAccount(common.as)
-    ? { account: common.as, common: { ...common, as: undefined } }
-    : { account: "app", common };
-}

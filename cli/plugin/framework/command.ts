@@ -19,6 +19,7 @@ export interface PositionalArgument {
     | "OPERATION"
     | "GTID"
     | "USER"
+    | "FILE"
     | "ACTION";
   readonly optional?: true;
   /** The argument can be repeated. Only the last argument can have this. */

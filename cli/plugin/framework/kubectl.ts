@@ -55,13 +55,13 @@ export function captureKubectlOutput(
   );
 }
 
-async function explainMissingKubectl<T>(result: Promise<T>): Promise<T> {
+export async function explainMissingKubectl<T>(result: Promise<T>): Promise<T> {
   try {
     return await result;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
     throw new CliError(
-      "kubectl was not found on the PATH; install it, because this command uses kubectl exec",
+      "kubectl was not found on the PATH; install it, because this command runs it",
       CLI_EXIT_CODES.failed,
     );
   }

@@ -59,10 +59,10 @@ export function selectSqlSessionTarget(
  * variables. No history file is written. The official image has no locale, so the client would default to
  * latin1.
  */
-export const MYSQL_CLIENT_SCRIPT = `
+const buildClientScript = (program: "mysql" | "mysqldump"): string => `
 cd "$1" && export MYSQL_PS1="$2" MYSQL_HISTFILE=/dev/null && shift 2 || exit
 quoted() { printf '"%s"' "$(sed 's/[\\\\"]/\\\\&/g' "$1")"; }
-exec mysql --defaults-extra-file=/dev/fd/3 "$@" 3<<END
+exec ${program} --defaults-extra-file=/dev/fd/3 "$@" 3<<END
 [client]
 default-character-set=utf8mb4
 socket=${POD_PATHS.mysqlSocket}
@@ -71,16 +71,18 @@ password=$(quoted password)
 [mysql]
 $(test ! -e database || printf 'database=%s' "$(quoted database)")
 END`;
+export const MYSQL_CLIENT_SCRIPT = buildClientScript("mysql");
 
 /** Returns the arguments that follow `kubectl exec POD --`. */
 export const buildMysqlClientCommand = (
   { instance, role, account }: SqlSessionTarget,
   args: readonly string[],
+  program: "mysql" | "mysqldump" = "mysql",
 ): string[] => [
   ...[
     "sh",
     "-c",
-    MYSQL_CLIENT_SCRIPT,
+    buildClientScript(program),
     "sh",
     `${POD_PATHS.secrets}/${account}`,
     `${instance} (${role}) [\\d]> `,

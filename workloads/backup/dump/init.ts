@@ -19,7 +19,7 @@ import type { BackupObjectStore } from "../store/store";
 import type { MysqlClientConfig } from "./client";
 import { DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
 import { findMissingDefiners } from "./definers";
-import { applyImportFilter, isDumpToolOutput, findUnfilteredLineNumber } from "./importFilter";
+import { applyImportFilter, selectSqlFromFilter } from "../../../lib/sqlDump/importFilter";
 import { StatementRejectedError } from "../../../lib/sqlDump/client";
 import { loadSqlStream } from "./load";
 import { createDatadirFromSql } from "./createDatadir";
@@ -30,6 +30,7 @@ import { peekStreamStart, InvalidSqlFileError, decodeSqlFile } from "../../../li
 const PATH = "sql";
 /** A temporary role with the administrator's privileges. */
 const ROLE = "porpoise_init";
+const ACCOUNTS_QUERY = "SELECT user user, host host FROM mysql.user";
 export const ALL_DATABASES_GRANT_PATTERN = "`%`.*";
 
 export interface SqlInitDependencies {
@@ -67,7 +68,10 @@ export async function initialiseFromSql(
       };
       await createDatabase(server, config);
       for (const file of files) {
-        await loadFile(clientConfig, file, { database, progress: dependencies.progress });
+        const accounts = new Set(
+          (await server.query(ACCOUNTS_QUERY)).map(({ user, host }) => `${user}@${host}`),
+        );
+        await loadFile(clientConfig, file, { database, accounts, progress: dependencies.progress });
         if (getSeriesFeatures(version).takesLostDefiners === true) await assertDefiners(server, file);
       }
       await server.query(`DROP ROLE ${ROLE}`);
@@ -148,13 +152,15 @@ async function listSqlFiles(
 
 interface LoadOptions {
   readonly database: string;
+  /** The existing accounts, as user@host. */
+  readonly accounts: ReadonlySet<string>;
   readonly progress: JobProgressTracker;
 }
 
 async function loadFile(
   server: MysqlClientConfig,
   file: SqlFile,
-  { database, progress }: LoadOptions,
+  { database, accounts, progress }: LoadOptions,
 ): Promise<void> {
   const counted = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of file.open()) {
@@ -165,16 +171,15 @@ async function loadFile(
   const { start, all } = await peekStreamStart(decodeSqlFile(counted())).catch((error: unknown) => {
     throw prefixWithFileName(file, error);
   });
-  const isFiltered = isDumpToolOutput(start);
+  const filter = selectSqlFromFilter(start);
   try {
-    await loadSqlStream(server, isFiltered ? applyImportFilter(all) : all, database);
+    await loadSqlStream(server, filter ? applyImportFilter(all, { ...filter, accounts }) : all, database);
   } catch (error) {
     if (!(error instanceof StatementRejectedError) || error.line === undefined)
       throw prefixWithFileName(file, error);
-    const line = isFiltered
-      ? await findUnfilteredLineNumber(decodeSqlFile(file.open()), error.line)
-      : error.line;
-    throw new Error(`${file.title}, line ${line}: ${explainSqlError(error.message, file)}`, { cause: error });
+    throw new Error(`${file.title}, line ${error.line}: ${explainSqlError(error.message, file)}`, {
+      cause: error,
+    });
   }
 }
 
@@ -183,7 +188,7 @@ async function loadFile(
  * account
  */
 async function assertDefiners(server: Pick<JobMysqld, "query">, { title }: SqlFile): Promise<void> {
-  const accounts = await server.query("SELECT user user, host host FROM mysql.user");
+  const accounts = await server.query(ACCOUNTS_QUERY);
   const [lost] = await findMissingDefiners((statement) => server.query(statement), accounts);
   if (lost !== undefined)
     throw new Error(`${title}: the definer account ${lost} does not exist. ${MISSING_DEFINER_HINT}`);

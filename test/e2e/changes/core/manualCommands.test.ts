@@ -45,7 +45,7 @@ END`,
 ];
 
 const PAGES: readonly Page[] = [
-  { page: "connect.md", elsewhere: /^mysql -h|LoadBalancer/ },
+  { page: "connect.md", elsewhere: /^mysql -h|LoadBalancer|porpoise port-forward/ },
   { page: "accounts.md", about: "mysqluser/orders-api", elsewhere: /^mysql -h/ },
   { page: "configure.md", first: ["printf '[mysqld]\\nwait_timeout=600\\n' > my.cnf"] },
   { page: "changes.md" },
@@ -53,7 +53,7 @@ const PAGES: readonly Page[] = [
   { page: "operations.md" },
   { page: "backup.md", first: STORE, elsewhere: /s3:|"s3"|platform|2026|rebuild|delete mysqlcluster/ },
   { page: "archive.md" },
-  { page: "dumps.md", elsewhere: /jq|zstd|sqlFrom|image=|import\.sed|--host/ },
+  { page: "dumps.md", elsewhere: /jq|zstd|sqlFrom|image=|import\.sed|--host|kubectl porpoise/ },
   {
     page: "deletion.md",
     // The manifest must keep the ordinal that members.md has skipped.

@@ -24,6 +24,7 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { resolveMysqlClientCommands } from "../../../dumps/clients";
 import { readDatabaseContents, type DatabaseContents } from "../../../dumps/contents";
+import { LAYOUT_NOTES, LAYOUT_TOOLS, readLayoutDump } from "../../../dumps/layouts";
 import { RECORDED_DUMPS_DIRECTORY } from "../../../dumps/shop";
 
 let directory: string;
@@ -139,6 +140,33 @@ test("loads SQL files in every supported encoding and makes the application thei
   } finally {
     await cluster.close();
   }
+});
+
+test("loads the files of graphical tools, and keeps a definer that exists", async () => {
+  // Navicat and DBeaver neither select a database nor set an SQL mode that allows zero dates.
+  const prepare = (tool: string): string =>
+    /navicat|dbeaver/.test(tool)
+      ? `CREATE DATABASE ${tool}_layout; USE ${tool}_layout; SET sql_mode='NO_AUTO_VALUE_ON_ZERO';\n`
+      : "";
+  const files = Object.fromEntries(LAYOUT_TOOLS.map((tool) => [tool, prepare(tool) + readLayoutDump(tool)]));
+  // The Job's server is gone afterwards, so the last file reports the result through an error.
+  const [first, second] = LAYOUT_NOTES.map((note) => `X'${Buffer.from(note).toString("hex")}'`);
+  const counts = LAYOUT_TOOLS.map(
+    (tool) =>
+      `(SELECT COUNT(*) FROM ${tool}_layout.notes WHERE (id, body) IN ((0, ${first}), (1, ${second})))`,
+  );
+  const definers =
+    "SELECT GROUP_CONCAT(definer ORDER BY routine_schema) FROM information_schema.routines WHERE routine_name = 'doubled'";
+  const report = `SET @result = CONCAT_WS(' ', ${counts.join("+")}, (${definers})); SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = @result;`;
+  rmSync(data(), { recursive: true, force: true });
+  const { result } = await run([
+    folder("account", { "1.sql": "CREATE USER legacy; GRANT SELECT, EXECUTE ON *.* TO legacy;" }),
+    folder("layouts", files),
+    folder("report", { "1.sql": report }),
+  ]);
+  expect(result).toEqual({
+    error: "ConfigMap report, 1.sql, line 1: ERROR 1644 (45000): 10 legacy@%,legacy@%,app@%,app@%,legacy@%",
+  });
 });
 
 /** The one-based line of a recorded dump at which an invalid statement is inserted. */

@@ -1,11 +1,11 @@
 /** Tests that supported SQL file formats decode to the same statements and that others are rejected. */
 import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import { parseMysqlClientError } from "../../../lib/sqlDump/client";
-import { isDumpToolOutput } from "./importFilter";
-import { explainSqlError } from "../../../lib/sqlDump/sqlErrorHints";
-import { decodeSqlFile } from "../../../lib/sqlDump/sqlText";
+import { parseMysqlClientError } from "./client";
+import { explainSqlError } from "./sqlErrorHints";
+import { decodeSqlFile } from "./sqlText";
 
 const SQL = "-- größe\nDELIMITER $$\nSELECT 'zwölf\n';\n$$\nSELECT 1";
 
@@ -68,12 +68,14 @@ test.each<[string, Buffer, RegExp]>([
   await expect(read(file, 1_000)).rejects.toThrow(says);
 });
 
-test("recognises the output of a dump tool by its first lines", () => {
-  const isMade = (text: string) => isDumpToolOutput(Buffer.from(text));
-  expect(isMade("/*M!999999\\- enable the sandbox mode */ \n-- MariaDB dump 10.19")).toBe(true);
-  expect(isMade("-- MySQL dump 10.13  Distrib 5.7.44")).toBe(true);
-  expect(isMade("-- phpMyAdmin SQL Dump\n-- version 5.2.1")).toBe(true);
-  expect(isMade("CREATE TABLE t (a INT); -- MySQL dump")).toBe(false);
+test("keeps Windows line endings on request, but still converts classic Mac OS ones", async () => {
+  for (const [file, expected] of [
+    [windows, windows],
+    [SQL.replaceAll("\n", "\r"), SQL],
+  ] as const) {
+    const source = Readable.from([...Buffer.from(file)].map((byte) => Buffer.of(byte)));
+    expect(await text(decodeSqlFile(source, { keepsCrlf: true }))).toBe(expected);
+  }
 });
 
 describe("SQL error messages", () => {

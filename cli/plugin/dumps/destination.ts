@@ -1,0 +1,84 @@
+/** Decides which database receives a dump, and redirects the dump's statements there. Pure. */
+import { isReservedDatabase } from "../../../api/kinds/reservedNames";
+import { quoteIdentifier } from "../../../api/mysql/scopes";
+import { tokeniseSql, unquoteSqlName } from "../../../api/mysql/sqlTokens";
+import { StatementEditor } from "../../../lib/sqlDump/editor";
+import { isRowStatement, type SqlStatement } from "../../../lib/sqlDump/statements";
+import { createUsageError } from "../framework/errors";
+
+export interface DestinationRequest {
+  /** The databases that the dump names. */
+  readonly named: readonly string[];
+  /** The value of --database. */
+  readonly requested: string | undefined;
+  /** The application's database. Undefined for root, which may use and create any database. */
+  readonly own: string | undefined;
+  /** The existing databases that the account can use. */
+  readonly accessible: readonly string[];
+}
+
+export interface ImportDestination {
+  /** The session's default database. */
+  readonly database: string | undefined;
+  /** The database in the dump that `database` replaces. */
+  readonly replaces?: string;
+}
+
+/** @throws CliError if the dump's databases have no place in the cluster */
+export function selectDestination({
+  named,
+  requested,
+  own,
+  accessible,
+}: DestinationRequest): ImportDestination {
+  const [first, second] = named;
+  if (requested !== undefined && isReservedDatabase(requested))
+    throw createUsageError(`--database must not be ${requested}, which belongs to MySQL or Porpoise`);
+  if (requested === undefined && own === undefined && first === undefined)
+    throw createUsageError("the dump does not name a database; choose one with --database");
+  if (requested === undefined && (own === undefined || named.every((name) => accessible.includes(name))))
+    return { database: own };
+  if (second !== undefined)
+    throw createUsageError(
+      `the dump contains several databases (${named.join(", ")}); import it with --account=root and without --database`,
+    );
+  const database = requested ?? own;
+  return first === undefined || first === database ? { database } : { database, replaces: first };
+}
+
+export interface DatabaseRename {
+  /** The names as bytes, like the text of a statement. */
+  readonly from: string;
+  readonly to: string;
+  /** Tells `from`.`table` from the column of a table that has the database's name. */
+  readonly objects: ReadonlySet<string>;
+}
+
+/** Returns the statement's text, or undefined if it creates, alters, drops or selects the database. */
+export function renameDatabase(statement: SqlStatement, rename: DatabaseRename): string | undefined {
+  const { from, to } = rename;
+  const { text, target } = statement;
+  if (isRowStatement(statement) || !statement.isWhole) {
+    if (target?.db !== from) return text;
+    const length = tokeniseSql(text.slice(target.start)).next().value?.end ?? 0;
+    return text.slice(0, target.start) + quoteIdentifier(to) + text.slice(target.start + length);
+  }
+  const editor = new StatementEditor(statement);
+  if (target?.kind === "DATABASE" && target.db === from) {
+    if (!editor.words.includes(";")) return undefined;
+    throw createUsageError(
+      `line ${statement.line} must not combine a statement about the database with others`,
+    );
+  }
+  return renameQualifiers(editor, rename);
+}
+
+function renameQualifiers(editor: StatementEditor, { from, to, objects }: DatabaseRename): string {
+  for (const dot of editor.find(/^\.$/)) {
+    const [database, object] = [editor.tokens[dot - 1], editor.tokens[dot + 1]];
+    if (!database || !object || editor.word(dot - 2) === "." || unquoteSqlName(database) !== from) continue;
+    if (objects.has(unquoteSqlName(object)) || editor.word(dot + 2) === ".")
+      editor.replace(dot - 1, dot - 1, quoteIdentifier(to));
+  }
+  return editor.toString();
+}

@@ -1,0 +1,119 @@
+/** Tests the decisions of an import. test/e2e/long/plugin/laptop.test.ts runs it against a cluster. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
+import { afterAll, describe, expect, test } from "vitest";
+import { filterDump } from "../../../lib/sqlDump/importFilter";
+import type { SqlPiece } from "../../../lib/sqlDump/statements";
+import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
+import { selectDestination } from "./destination";
+import { readDumpFile } from "./file";
+import { ImportScript } from "./script";
+import { DumpSurvey } from "./survey";
+
+const directory = mkdtempSync(join(tmpdir(), "porpoise-dumps-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+async function read(sql: string): Promise<{ pieces: SqlPiece[]; survey: DumpSurvey }> {
+  const [pieces, survey]: [SqlPiece[], DumpSurvey] = [[], new DumpSurvey()];
+  for await (const batch of filterDump(Readable.from([Buffer.from(sql)]))) pieces.push(...batch);
+  for (const piece of pieces) survey.add(piece);
+  return { pieces, survey };
+}
+
+describe("the destination of a dump", () => {
+  const app = { requested: undefined, own: "app", accessible: ["app", "wiki"] };
+  const root = { ...app, own: undefined };
+
+  test.each([
+    ["no database", { ...app, named: [] }, { database: "app" }],
+    ["accessible databases", { ...app, named: ["wiki", "app"] }, { database: "app" }],
+    ["another database", { ...app, named: ["old"] }, { database: "app", replaces: "old" }],
+    ["several databases, as root", { ...root, named: ["a", "b"] }, { database: undefined }],
+    ["--database", { ...root, named: ["wiki"], requested: "copy" }, { database: "copy", replaces: "wiki" }],
+  ])("is chosen for %s", (_, request, expected) => {
+    expect(selectDestination(request)).toEqual(expected);
+  });
+
+  test.each([
+    [{ ...app, named: ["wiki", "old"] }, "several databases (wiki, old); import it with --account=root"],
+    [{ ...root, named: [] }, "choose one with --database"],
+    [{ ...root, named: [], requested: "mysql" }, "--database must not be mysql"],
+  ])("is refused with a remedy (%#)", (request, message) => {
+    expect(() => selectDestination(request)).toThrow(message);
+  });
+});
+
+test("renaming a database changes qualifiers, but not values, columns or lines", async () => {
+  const { pieces, survey } = await read(
+    [
+      "DROP DATABASE old; CREATE DATABASE\nold; USE old;",
+      "INSERT INTO `old`.old VALUES ('old.old\r\n');",
+      "ALTER VIEW old.v AS SELECT old.old.id, old.id, 'old.old' FROM old.old;",
+    ].join("\n"),
+  );
+  const script = new ImportScript({ from: "old", to: "app", objects: survey.objects });
+  expect(
+    pieces
+      .slice(0, -1)
+      .map((piece) => script.format(piece))
+      .join(""),
+  ).toBe(
+    "\n\nINSERT INTO `app`.old VALUES ('old.old\r\n');\nALTER VIEW `app`.v AS SELECT `app`.old.id, old.id, 'old.old' FROM `app`.old;",
+  );
+});
+
+test.each([
+  ["CREATE TABLE a (i INT);\nINSERT a VALUES (1);", "created 1 table (a) and loaded rows into 1 table (a)"],
+  [
+    "START TRANSACTION;\nINSERT a VALUES (1);\nINSERT größe VALUES (1);",
+    "created no table and loaded rows into no table. The rows from line 2 on, for 2 tables (a, größe), were not yet committed",
+  ],
+  [
+    "SET @OLD_AUTOCOMMIT=@@AUTOCOMMIT, @@AUTOCOMMIT=0;\nINSERT a VALUES (1);\nCOMMIT;\nINSERT b VALUES (1);",
+    "created no table and loaded rows into 1 table (a). The rows from line 4 on, for 1 table (b), were not yet committed",
+  ],
+  [
+    "BEGIN; INSERT a VALUES (1); ROLLBACK; INSERT b VALUES (1);",
+    "created no table and loaded rows into 1 table (b)",
+  ],
+])("a failed import describes what %j loaded", async (sql, expected) => {
+  expect((await read(sql)).survey.describeLoaded()).toBe(expected);
+});
+
+test.each([
+  ["DO 1", "complete"],
+  ["-- MySQL dump 10.13\nDO 1;\n-- Dump completed on 2026-01-01", "complete"],
+  ["-- MySQL dump 10.13\nDO 1;\n", "suspect"],
+  ["-- MySQL dump 10.13\nINSERT t VALUES (1),(2)", "truncated"],
+  ["-- MySQL dump written by kubectl porpoise export\nDO 1;\n", "truncated"],
+])("the ending of %j is %s", async (sql, ending) => {
+  expect((await read(sql)).survey.ending).toBe(ending);
+});
+
+test("reads a compressed file without changing its line endings, and rejects a truncated one", async () => {
+  const [path, sql] = [join(directory, "dump.gz"), "INSERT t VALUES ('a\r\nb');\n"];
+  writeFileSync(path, gzipSync(sql));
+  expect(await text(readDumpFile(path))).toBe(sql);
+  writeFileSync(path, gzipSync(sql).subarray(0, -9));
+  await expect(text(readDumpFile(path))).rejects.toThrow("corrupt or truncated");
+});
+
+test.each([
+  [["import", "shop", join(directory, "none.sql")], "none.sql does not exist"],
+  [["import", "shop", directory], "is not a regular file"],
+  [["export", "shop", directory], "already exists"],
+  [["export", "shop", "shop.sql.zst"], "choose a name that ends in .sql"],
+  [["port-forward", "shop", "--port=mysql"], "--port must be an integer"],
+])("rejects an unusable argument before it connects (%#)", async (line, message) => {
+  const harness = new CliTestHarness();
+  expect(await harness.runCommand(...line)).toEqual({
+    code: 2,
+    out: "",
+    err: expect.stringContaining(message),
+  });
+  expect(harness.api.asked).toEqual([]);
+});

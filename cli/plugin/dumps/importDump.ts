@@ -1,0 +1,168 @@
+/** Loads a local dump. The whole file is checked first, so that a damaged or unsuitable one changes nothing. */
+import { getErrorMessage } from "../../../lib/errorMessage";
+import { formatCount } from "../../../lib/formatCount";
+import { StatementRejectedError, VERBATIM_FLAGS } from "../../../lib/sqlDump/client";
+import { filterDump } from "../../../lib/sqlDump/importFilter";
+import { explainSqlError } from "../../../lib/sqlDump/sqlErrorHints";
+import { InvalidSqlFileError } from "../../../lib/sqlDump/sqlText";
+import { CliError, toCliError } from "../framework/errors";
+import { selectDestination, type DatabaseRename } from "./destination";
+import { readDumpFile } from "./file";
+import { QUERY_CLIENT_FLAGS, QueryClient, type PodClientStarter } from "./podClient";
+import { formatBytes, type TransferProgress } from "./progress";
+import { buildSessionSetup, END_MARKER, ImportScript, LINE_MARKER } from "./script";
+import { DumpSurvey } from "./survey";
+
+export interface ImportRequest {
+  readonly file: string;
+  /** The value of --database. */
+  readonly database: string | undefined;
+  readonly startClient: PodClientStarter;
+  readonly progress: TransferProgress;
+  readonly signal: AbortSignal;
+}
+
+export interface ImportResult {
+  readonly databases: readonly string[];
+  readonly statements: number;
+  readonly bytes: number;
+}
+
+/** The queries that precede the dump in the session, one on each line. */
+const SETUP_LINES = 3;
+/** MySQL's warnings that it stored a value other than the one in the dump. */
+const CHANGED_VALUE_WARNING = /^Warning \(Code (1264|1265|1292|1366|1406)\): /;
+
+/** @throws CliError that says what was loaded */
+export async function importDump(request: ImportRequest): Promise<ImportResult> {
+  const { file, progress } = request;
+  const survey = await checkFile(request);
+  const flags = [...VERBATIM_FLAGS, ...QUERY_CLIENT_FLAGS, "--quick", "--show-warnings"];
+  const session = new QueryClient(await request.startClient("mysql", flags));
+  const [server = {}] = await session.query(
+    "SELECT DATABASE() own, @@max_allowed_packet packet, @@sql_mode mode",
+  );
+  const accessible = (await session.query("SHOW DATABASES")).map((row) => row["Database"] ?? "");
+  // The client would buffer the statement in the primary's container, only for MySQL to reject it.
+  if (survey.longest.bytes > Number(server["packet"]))
+    throw new CliError(
+      `${file}, line ${survey.longest.line}: the statement has ${formatBytes(survey.longest.bytes)}, but max_allowed_packet is ${formatBytes(Number(server["packet"]))}. Raise it in spec.config, or dump with smaller statements. Nothing was loaded.`,
+    );
+  const named = [...survey.databases];
+  const own = server["own"] ?? undefined;
+  const { database, replaces } = selectDestination({ named, requested: request.database, own, accessible });
+  await session
+    .query(buildSessionSetup(database, accessible.includes(database ?? ""), server["mode"] ?? ""))
+    .catch((error: unknown) => {
+      const { message, exit } = toCliError(error);
+      throw new CliError(`${explainImportError(message)}. Nothing was loaded.`, exit);
+    });
+  let rename: DatabaseRename | undefined;
+  if (database !== undefined && replaces !== undefined) {
+    progress.printLine(`The dump's database ${replaces} is loaded into the database ${database}.`);
+    const toBytes = (name: string): string => Buffer.from(name).toString("latin1");
+    rename = { from: toBytes(replaces), to: toBytes(database), objects: survey.objects };
+  }
+  await load(request, session, new ImportScript(rename), survey.bytes);
+  const databases = database !== undefined && (rename || named.length === 0) ? [database] : named;
+  return { databases, statements: survey.statements, bytes: survey.bytes };
+}
+
+async function checkFile({ file, progress, signal }: ImportRequest): Promise<DumpSurvey> {
+  const survey = new DumpSurvey();
+  progress.show(`Checking ${file}`);
+  try {
+    for await (const pieces of filterDump(readDumpFile(file))) {
+      signal.throwIfAborted();
+      for (const piece of pieces) survey.add(piece);
+      progress.show(`Checking ${file}`, formatBytes(survey.bytes));
+    }
+    if (survey.statements === 0) throw new InvalidSqlFileError("the file contains no statements to load");
+    if (survey.ending === "truncated")
+      throw new InvalidSqlFileError('the dump is truncated, and lacks its last line "-- Dump completed"');
+  } catch (error) {
+    throw new CliError(`${file}: ${getErrorMessage(error)}. Nothing was loaded.`);
+  }
+  if (survey.ending === "suspect")
+    progress.printLine(`Warning: ${file} lacks its last line "-- Dump completed", so it may be incomplete.`);
+  return survey;
+}
+
+async function load(
+  request: ImportRequest,
+  session: QueryClient,
+  script: ImportScript,
+  totalBytes: number,
+): Promise<void> {
+  const { file, progress } = request;
+  const seen = { line: 1, isComplete: false, changedValues: 0, firstWarning: "" };
+  progress.show(`Importing ${file}`);
+  const sending = async (): Promise<void> => {
+    for await (const pieces of filterDump(readDumpFile(file))) {
+      const sql = pieces.map((piece) => script.format(piece)).join("");
+      if (sql !== "" && !(await session.client.send(Buffer.from(sql, "latin1")))) return;
+      const percent = Math.floor((100 * script.bytes) / totalBytes);
+      progress.show(`Importing ${file}`, `${percent}% of ${formatBytes(totalBytes)} sent`);
+    }
+    session.client.end();
+  };
+  const receiving = async (): Promise<void> => {
+    for await (const bytes of session.lines) {
+      const line = bytes.toString("utf8", 0, Math.min(500, bytes.length - 1));
+      if (line.startsWith(LINE_MARKER)) seen.line = Number(line.slice(LINE_MARKER.length));
+      seen.isComplete ||= line === END_MARKER;
+      if (CHANGED_VALUE_WARNING.test(line) && ++seen.changedValues === 1) seen.firstWarning = line;
+    }
+    if (!seen.isComplete) throw new Error("the connection ended before the end of the file");
+  };
+  try {
+    await Promise.all([sending(), receiving()]);
+  } catch (error) {
+    session.client.end();
+    throw await explainFailure(request, error, seen.line);
+  }
+  if (seen.changedValues > 0)
+    progress.printLine(
+      `Warning: MySQL changed at least ${formatCount(seen.changedValues, "value")} to fit the columns. Check the data and the file's character set. The first was: ${seen.firstWarning}`,
+    );
+}
+
+/** @param reachedLine the client has confirmed everything before this line */
+async function explainFailure(
+  { file, progress, signal }: ImportRequest,
+  error: unknown,
+  reachedLine: number,
+): Promise<CliError> {
+  const failedLine =
+    error instanceof StatementRejectedError && error.line !== undefined
+      ? error.line - SETUP_LINES
+      : undefined;
+  const line = failedLine ?? reachedLine;
+  const report = [
+    `The statements before line ${line} were run: they ${await describeLoaded(file, line)}.`,
+    failedLine === undefined ? "Later statements may also have run." : "The import stopped there.",
+    "To repeat it, first drop any new tables that the dump does not drop itself.",
+  ].join(" ");
+  if (signal.aborted) progress.printLine(`The import was interrupted. ${report}`);
+  const { message, exit } = toCliError(error);
+  const place = failedLine === undefined ? file : `${file}, line ${failedLine}`;
+  return new CliError(`${place}: ${explainImportError(message).replace(/\.?$/, ".")} ${report}`, exit);
+}
+
+function explainImportError(message: string): string {
+  if (/^ERROR (1044|1142|1227) /.test(message) && !message.includes("SYSTEM_VARIABLES_ADMIN"))
+    return `${message}. If the application's account lacks the privilege, use --account=root`;
+  if (/^ERROR (1046|1049) /.test(message)) return `${message}. Choose a database with --database`;
+  if (/^ERROR (1290|2006|2013|3032) /.test(message)) return `${message}. The primary may have changed`;
+  return explainSqlError(message, { isSecret: false });
+}
+
+async function describeLoaded(file: string, line: number): Promise<string> {
+  const survey = new DumpSurvey();
+  for await (const pieces of filterDump(readDumpFile(file)))
+    for (const piece of pieces) {
+      if (piece.kind === "statement" && piece.line >= line) return survey.describeLoaded(piece);
+      survey.add(piece);
+    }
+  return survey.describeLoaded();
+}

@@ -1,0 +1,112 @@
+/** Runs mysql or mysqldump in the primary's pod, so that the user's machine needs no MySQL tools. */
+import { parseMysqlClientError } from "../../../lib/sqlDump/client";
+import { splitByteLines } from "../../../lib/sqlDump/lines";
+import { resolveClusterArgument } from "../framework/clusters";
+import type { CommandInvocation } from "../framework/command";
+import { buildKubectlConnectionFlags } from "../framework/kubectl";
+import { createKubectlError, spawnKubectl } from "../framework/kubectlProcess";
+import { connectWithAccount, type ACCOUNT_FLAG } from "../sql/account";
+import { buildMysqlClientCommand, selectSqlSessionTarget } from "../sql/session";
+
+export interface PodClient {
+  /** Resolves once the data has been passed on, to false if the client has exited. */
+  send(data: string | Buffer): Promise<boolean>;
+  /** Closes the client's input. */
+  end(): void;
+  /** @throws StatementRejectedError if the client fails, or CliError if kubectl does */
+  readonly output: AsyncGenerator<Buffer>;
+}
+
+export type PodClientStarter = (
+  program: "mysql" | "mysqldump",
+  args: readonly string[],
+) => Promise<PodClient>;
+
+/** `kubectl exec` can hang if its input is left unread, so the script reports the exit code and reads the rest. */
+const WRAPPER = '"$@"; echo "client exit code $?" >&2; exec cat >/dev/null';
+const EXIT_REPORT = /client exit code (\d+)\n/;
+const MAX_PACKET_FLAG = "--max-allowed-packet=1G";
+
+export async function connectToPrimary(
+  call: CommandInvocation<typeof ACCOUNT_FLAG>,
+  signal: AbortSignal,
+): Promise<PodClientStarter> {
+  const { account, connected } = await connectWithAccount(call);
+  const cluster = await resolveClusterArgument(connected, call.words[0]);
+  if (cluster.status?.primary === undefined)
+    throw new Error(
+      `cluster ${cluster.metadata.name} has no primary; run "kubectl porpoise status" to see why`,
+    );
+  const target = selectSqlSessionTarget(cluster, { account, replica: false, instance: undefined });
+  const exec = [
+    ...[
+      "exec",
+      ...(await buildKubectlConnectionFlags(connected)),
+      `--namespace=${cluster.metadata.namespace}`,
+    ],
+    ...["--stdin", target.pod, "--container=mysql", "--", "sh", "-c", WRAPPER, "sh"],
+  ];
+  return (program, args) =>
+    startPodClient(
+      [...exec, ...buildMysqlClientCommand(target, [MAX_PACKET_FLAG, ...args], program)],
+      signal,
+    );
+}
+
+async function startPodClient(args: readonly string[], signal: AbortSignal): Promise<PodClient> {
+  const { child, exited, stderr } = await spawnKubectl(args, signal);
+  const { stdin, stdout } = child;
+  child.stderr.on("data", () => EXIT_REPORT.test(stderr()) && stdin.end());
+  async function* readOutput(): AsyncGenerator<Buffer> {
+    yield* stdout as AsyncIterable<Buffer>;
+    await exited;
+    const report = EXIT_REPORT.exec(stderr());
+    if (report === null) throw createKubectlError("exec", stderr());
+    const messages = stderr()
+      .slice(0, report.index)
+      .replace(/^.*\[Warning\].*\n/gm, "");
+    if (report[1] !== "0") throw parseMysqlClientError(messages.trim(), Number(report[1]));
+  }
+  return {
+    send: async (data) =>
+      stdin.writable && new Promise((resolve) => stdin.write(data, (error) => resolve(!error))),
+    end: () => void stdin.end(),
+    output: readOutput(),
+  };
+}
+
+export type ResultRow = Readonly<Record<string, string | null>>;
+
+export const QUERY_CLIENT_FLAGS = ["--batch", "--unbuffered"];
+const END_OF_RESULT = "porpoise: end of result";
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", t: "\t", "0": "\0" };
+
+/** Reads the output of a mysql client that was started with QUERY_CLIENT_FLAGS. */
+export class QueryClient {
+  readonly lines: AsyncGenerator<Buffer>;
+
+  constructor(readonly client: PodClient) {
+    this.lines = splitByteLines(client.output);
+  }
+
+  /** Sends the SQL and a marker, without adding a line other than the one that ends them. */
+  async query(sql: string): Promise<ResultRow[]> {
+    await this.client.send(`${sql}; SELECT '' AS '${END_OF_RESULT}';\n`);
+    const table: string[][] = [];
+    for (let line = await this.readLine(); line !== END_OF_RESULT; line = await this.readLine())
+      table.push(
+        line.split("\t").map((cell) => cell.replace(/\\(.)/g, (_, one: string) => ESCAPES[one] ?? one)),
+      );
+    await this.readLine();
+    const [names = [], ...rows] = table;
+    return rows.map((row) =>
+      Object.fromEntries(names.map((name, at) => [name, row[at] === "NULL" ? null : (row[at] ?? null)])),
+    );
+  }
+
+  private async readLine(): Promise<string> {
+    const { value, done } = await this.lines.next();
+    if (done === true) throw new Error("the mysql client in the pod exited unexpectedly");
+    return value.toString("utf8", 0, value.length - 1);
+  }
+}

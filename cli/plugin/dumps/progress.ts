@@ -1,0 +1,38 @@
+/** Shows the progress of an import or export on standard error. */
+import { ProgressLine } from "../actions/progressLine";
+import type { CliHost } from "../framework/command";
+
+const INTERVAL_MS = { terminal: 200, log: 10_000 };
+
+export class TransferProgress {
+  private readonly line: ProgressLine;
+  private readonly startedAtMs: number;
+  private shownAtMs = -Infinity;
+  private step = "";
+
+  constructor(private readonly host: Pick<CliHost, "err" | "nowMs">) {
+    this.line = new ProgressLine(host.err);
+    this.startedAtMs = host.nowMs();
+  }
+
+  /** A new step is shown at once, and a new amount at intervals. */
+  show(step: string, amount?: string): void {
+    const nowMs = this.host.nowMs();
+    const intervalMs = this.host.err.isTerminal ? INTERVAL_MS.terminal : INTERVAL_MS.log;
+    if (step === this.step && nowMs - this.shownAtMs < intervalMs) return;
+    [this.step, this.shownAtMs] = [step, nowMs];
+    this.line.show(amount === undefined ? step : `${step}: ${amount}`, nowMs - this.startedAtMs);
+  }
+
+  printLine(text: string): void {
+    this.line.clear();
+    this.line.printLine(text);
+  }
+
+  clear(): void {
+    this.line.clear();
+  }
+}
+
+export const formatBytes = (bytes: number): string =>
+  bytes < 2 ** 20 ? `${Math.ceil(bytes / 2 ** 10)} KiB` : `${(bytes / 2 ** 20).toFixed(1)} MiB`;

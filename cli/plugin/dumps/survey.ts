@@ -1,0 +1,90 @@
+/** Summarises what the statements of a dump do, before an import and after one that failed. Pure. */
+import { isReservedDatabase } from "../../../api/kinds/reservedNames";
+import { formatCount } from "../../../lib/formatCount";
+import { isRowStatement, type SqlPiece, type SqlStatement } from "../../../lib/sqlDump/statements";
+
+/** Statements hold each byte of a name as one character. */
+export const decodeName = (bytes: string): string => Buffer.from(bytes, "latin1").toString();
+
+const COMMITTING_VERBS = /^(COMMIT|CREATE|ALTER|DROP|TRUNCATE|RENAME|LOCK|UNLOCK|START|BEGIN)$/;
+const MAX_LISTED_TABLES = 8;
+
+export class DumpSurvey {
+  /** The databases that the dump names, other than MySQL's own. */
+  readonly databases = new Set<string>();
+  /** The names of the tables, views and stored programs that the dump defines or changes, as bytes. */
+  readonly objects = new Set<string>();
+  statements = 0;
+  bytes = 0;
+  longest = { bytes: 0, line: 0 };
+  /** `truncated` is certain. With `suspect`, somebody may have removed the last line on purpose. */
+  ending: "complete" | "suspect" | "truncated" = "complete";
+  private isOwnExport = false;
+  private current = { bytes: 0, line: 0 };
+  private readonly created = new Set<string>();
+  private readonly filled = new Set<string>();
+  private readonly uncommitted = new Set<string>();
+  private transactionLine = 0;
+  private isInTransaction = false;
+  private isAutocommitOff = false;
+
+  add(piece: SqlPiece): void {
+    if (piece.kind === "comment") return this.addComment(piece.text);
+    if (piece.kind === "end" && this.ending === "suspect" && (piece.lacksDelimiter || this.isOwnExport))
+      this.ending = "truncated";
+    if (piece.kind === "statement") this.addStatement(piece);
+    else if (piece.kind !== "rest") return;
+    this.bytes += piece.text.length;
+    this.current.bytes += piece.text.length;
+    if (this.current.bytes > this.longest.bytes) this.longest = this.current;
+  }
+
+  private addComment(text: string): void {
+    if (/^-- (MySQL|MariaDB) dump /.test(text)) {
+      this.ending = "suspect";
+      this.isOwnExport = text.includes("kubectl porpoise export");
+    } else if (text.startsWith("-- Dump completed")) this.ending = "complete";
+  }
+
+  private addStatement(statement: SqlStatement): void {
+    const { verb, target, line } = statement;
+    this.statements += 1;
+    this.current = { bytes: 0, line };
+    this.followTransaction(statement);
+    if (target === undefined) return;
+    if (target.db !== undefined && !isReservedDatabase(target.db)) this.databases.add(decodeName(target.db));
+    // A copy, because a slice would keep its whole statement in memory.
+    const name = Buffer.from(target.name, "latin1").toString("latin1");
+    this.objects.add(name);
+    if (target.kind !== "TABLE") return;
+    if (verb === "CREATE") this.created.add(name);
+    if (!isRowStatement(statement)) return;
+    if (this.uncommitted.size === 0) this.transactionLine = line;
+    (this.isInTransaction || this.isAutocommitOff ? this.uncommitted : this.filled).add(name);
+  }
+
+  private followTransaction({ verb, text }: SqlStatement): void {
+    const autocommit = verb === "SET" ? /(?<!\w)autocommit\s*=\s*(\S+)/i.exec(text)?.[1] : undefined;
+    if (autocommit !== undefined) this.isAutocommitOff = /^(0|off|false)\b/i.test(autocommit);
+    const isCommit = COMMITTING_VERBS.test(verb) || (autocommit !== undefined && !this.isAutocommitOff);
+    if (!isCommit && verb !== "ROLLBACK") return;
+    if (isCommit) for (const name of this.uncommitted) this.filled.add(name);
+    this.uncommitted.clear();
+    this.isInTransaction = verb === "START" || verb === "BEGIN";
+  }
+
+  /** Describes the effect of the statements so far, in a session that ended before `next` completed. */
+  describeLoaded(next?: SqlStatement): string {
+    // MySQL commits before it runs a definition, even one that then fails.
+    if (next !== undefined && /^(CREATE|ALTER|DROP)$/.test(next.verb)) this.followTransaction(next);
+    const loaded = `created ${listTables(this.created)} and loaded rows into ${listTables(this.filled)}`;
+    if (this.uncommitted.size === 0) return loaded;
+    return `${loaded}. The rows from line ${this.transactionLine} on, for ${listTables(this.uncommitted)}, were not yet committed`;
+  }
+}
+
+function listTables(tables: ReadonlySet<string>): string {
+  if (tables.size === 0) return "no table";
+  const names = [...tables].slice(-MAX_LISTED_TABLES).map(decodeName);
+  return `${formatCount(tables.size, "table")} (${tables.size > names.length ? "…, " : ""}${names.join(", ")})`;
+}

@@ -1,0 +1,258 @@
+/**
+ * Splits a stream of SQL into statements at the same places as the mysql client. Text is held as latin1, so
+ * that each character is one byte of the file, whatever the file's character set.
+ */
+import { tokeniseSql, unquoteSqlName } from "../../api/mysql/sqlTokens";
+import { classifyStatement, type StatementTarget } from "../../api/mysql/statementTargets";
+import { InvalidSqlFileError } from "./sqlText";
+
+export interface SqlStatement {
+  readonly kind: "statement";
+  /** The statement without its delimiter, or only its start unless `isWhole` is set. */
+  readonly text: string;
+  /** If false, the statement and its delimiter continue in pieces of the kind `rest`. */
+  readonly isWhole: boolean;
+  /** The one-based line on which the statement starts. */
+  readonly line: number;
+  readonly delimiter: string;
+  /** False under the SQL mode NO_BACKSLASH_ESCAPES. */
+  readonly hasEscapes: boolean;
+  /** The first keyword, in upper case. */
+  readonly verb: string;
+  /** The first object that the statement defines, changes or selects with USE, and its original offset. */
+  readonly target?: StatementTarget & { readonly start: number };
+}
+
+export type SqlPiece =
+  | SqlStatement
+  /** `lines` holds the newlines between statements, and `command` is a DELIMITER command. */
+  | { readonly kind: "rest" | "lines" | "command"; readonly text: string }
+  /** The start of a one-line comment between statements. */
+  | { readonly kind: "comment"; readonly text: string }
+  | {
+      readonly kind: "end";
+      readonly line: number;
+      readonly delimiter: string;
+      readonly lacksDelimiter: boolean;
+    };
+
+/** A longer statement is passed on in parts, so that memory use does not depend on its size. */
+export const MAX_WHOLE_STATEMENT_BYTES = 4 * 2 ** 20;
+/** Limits the stack that the regular expressions need. Larger strings also cost more to allocate. */
+const MAX_CHUNK_BYTES = 2 ** 16;
+/** Enough to recognise any comment, delimiter or command. */
+const LOOKAHEAD_BYTES = 128;
+
+const SPACE = /(?:[ \t-\r]|\xef\xbb\xbf)+/y;
+const LINE_COMMENT = /#|--(?![^ \t-\r])/y;
+/** The contents of /*! comments are SQL. */
+const BLOCK_COMMENT = /\/\*(?!!)/y;
+/** A warning that a shell redirected into the dump, and a command that only the MariaDB client knows. */
+const FOREIGN_LINE = /(?:mysqldump|mariadb-dump): |\/\*M?!999999\\-/y;
+const DELIMITER_COMMAND = /delimiter[ \t]{1,64}(['"`]?)([!-~]{1,15}?)\1(?![!-~])/iy;
+
+const buildQuotedPattern = (quote: string, hasEscapes: boolean): string =>
+  hasEscapes && quote !== "`" ? `[^${quote}\\\\]*(?:\\\\[^][^${quote}\\\\]*)*` : `[^${quote}]*`;
+
+/** Each pattern matches as much as possible of a statement, or of the inside of a quoted token. */
+function buildPatterns(delimiter: string, hasEscapes: boolean): Readonly<Record<string, RegExp>> {
+  const first = `\\x${delimiter.charCodeAt(0).toString(16)}`;
+  const plain = `[^'"\`#/\\-${first}]+|(?!${first})(?:-(?=[^-])|/(?=[^*]))`;
+  const quoted = ["'", '"', "`"].map((quote) => [quote, buildQuotedPattern(quote, hasEscapes)] as const);
+  const whole = quoted.map(([quote, inside]) => quote + inside + quote).join("|");
+  return Object.fromEntries(
+    [["", `(?:${plain}|${whole})*`], ...quoted].map(([key, source]) => [key, new RegExp(source, "y")]),
+  );
+}
+
+function matchAt(pattern: RegExp | undefined, sql: string, at: number): number {
+  if (pattern === undefined) return at;
+  pattern.lastIndex = at;
+  return pattern.test(sql) ? pattern.lastIndex : at;
+}
+
+function countNewlines(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
+  return count;
+}
+
+export const keepOnlyNewlines = (text: string): string => "\n".repeat(countNewlines(text));
+
+function describeStatement(text: string): Pick<SqlStatement, "verb" | "target"> {
+  const tokens = tokeniseSql(text);
+  const verb = tokens.next().value?.text.toUpperCase() ?? "";
+  if (verb === "USE") {
+    const [name, extra] = [tokens.next().value, tokens.next().value];
+    if (name === undefined || extra !== undefined) return { verb };
+    return { verb, target: { kind: "DATABASE", db: unquoteSqlName(name), name: "", start: name.start } };
+  }
+  const classified = classifyStatement(text);
+  const item = "items" in classified ? classified.items[0] : undefined;
+  const target = item?.targets[0];
+  return item && target ? { verb, target: { ...target, start: item.start } } : { verb };
+}
+
+const SQL_MODE_ASSIGNMENT =
+  /@ (\w+) = @ @ (?:SESSION \. )?SQL_MODE\b|(?:SET|,|SESSION|SESSION \.|@ @) SQL_MODE = (?:(?:IFNULL \( )?@ (\w+)|(?=(.*)))/g;
+
+class SqlSplitter {
+  private pieces: SqlPiece[] = [];
+  private unread = "";
+  private line = 1;
+  private delimiter = ";";
+  private hasEscapes = true;
+  /** The values of `hasEscapes` for the SQL modes that the file has saved in user variables. */
+  private readonly savedEscapes = new Map<string, boolean>();
+  private patterns = buildPatterns(this.delimiter, this.hasEscapes);
+  /** The text that ends the current quoted token or comment. Empty outside of them. */
+  private closer = "";
+  /** The line on which the current statement, or a comment between statements, starts. */
+  private startLine = 1;
+  /** The text of the current statement that has not been passed on. Undefined between statements. */
+  private held: string | undefined;
+  private isPassing = false;
+
+  push(text: string, isLast: boolean): SqlPiece[] {
+    const sql = this.unread + text;
+    const limit = isLast ? sql.length : sql.length - LOOKAHEAD_BYTES;
+    let at = 0;
+    while (at < limit) {
+      if (this.closer !== "") at = this.readEnclosed(sql, at);
+      else at = this.held === undefined ? this.readBetween(sql, at) : this.readStatement(sql, at);
+    }
+    this.unread = sql.slice(at);
+    if (isLast) this.finish();
+    return this.pieces.splice(0);
+  }
+
+  private finish(): void {
+    if (this.closer !== "" && this.closer !== "\n")
+      throw new InvalidSqlFileError(
+        `the ${this.held === undefined ? "comment" : "statement"} on line ${this.startLine} has no closing ${this.closer}. The file may be truncated`,
+      );
+    const lacksDelimiter = this.held !== undefined;
+    if (lacksDelimiter) {
+      if (this.closer === "\n") this.consume("\n", 0, 1);
+      this.endStatement();
+    }
+    this.pieces.push({ kind: "end", line: this.line, delimiter: this.delimiter, lacksDelimiter });
+  }
+
+  private readBetween(sql: string, at: number): number {
+    const spaceEnd = matchAt(SPACE, sql, at);
+    if (spaceEnd > at) return this.consume(sql, at, spaceEnd);
+    if (sql.startsWith(this.delimiter, at)) return at + this.delimiter.length;
+    this.startLine = this.line;
+    if (matchAt(LINE_COMMENT, sql, at) > at || matchAt(FOREIGN_LINE, sql, at) > at) {
+      const [text = ""] = sql.slice(at, at + LOOKAHEAD_BYTES).split("\n", 1);
+      this.pieces.push({ kind: "comment", text });
+      return this.open("\n", sql, at, at + 1);
+    }
+    if (matchAt(BLOCK_COMMENT, sql, at) > at) return this.open("*/", sql, at, at + 2);
+    DELIMITER_COMMAND.lastIndex = at;
+    const [command, , delimiter] = DELIMITER_COMMAND.exec(sql) ?? [];
+    if (command === undefined || delimiter === undefined) {
+      this.held = "";
+      return at;
+    }
+    this.delimiter = delimiter;
+    this.patterns = buildPatterns(delimiter, this.hasEscapes);
+    this.pieces.push({ kind: "command", text: command });
+    return this.open("\n", sql, at, at + command.length);
+  }
+
+  private readStatement(sql: string, at: number): number {
+    const end = matchAt(this.patterns[""], sql, at);
+    if (end > at) return this.consume(sql, at, end);
+    if (sql.startsWith(this.delimiter, at)) {
+      this.endStatement();
+      return at + this.delimiter.length;
+    }
+    if (matchAt(LINE_COMMENT, sql, at) > at) return this.open("\n", sql, at, at + 1);
+    if (matchAt(BLOCK_COMMENT, sql, at) > at) return this.open("*/", sql, at, at + 2);
+    const character = sql.charAt(at);
+    return this.open("'\"`".includes(character) ? character : "", sql, at, at + 1);
+  }
+
+  private readEnclosed(sql: string, at: number): number {
+    const { closer } = this;
+    if (sql.startsWith(closer, at)) return this.open("", sql, at, at + closer.length);
+    const pattern = this.patterns[closer];
+    const end = pattern === undefined ? sql.indexOf(closer, at) : matchAt(pattern, sql, at);
+    // The last character may be the first half of a comment's end.
+    return this.consume(sql, at, Math.max(at + 1, end < 0 ? sql.length - 1 : end));
+  }
+
+  private open(closer: string, sql: string, start: number, end: number): number {
+    this.closer = closer;
+    return this.consume(sql, start, end);
+  }
+
+  private consume(sql: string, start: number, end: number): number {
+    const text = sql.slice(start, end);
+    const newlines = countNewlines(text);
+    this.line += newlines;
+    if (this.isPassing) this.pieces.push({ kind: "rest", text });
+    else if (this.held !== undefined) {
+      this.held += text;
+      this.isPassing = this.held.length > MAX_WHOLE_STATEMENT_BYTES;
+      if (this.isPassing) this.emitStatement();
+    } else if (newlines > 0) this.pieces.push({ kind: "lines", text: "\n".repeat(newlines) });
+    return end;
+  }
+
+  private endStatement(): void {
+    if (this.isPassing) this.pieces.push({ kind: "rest", text: this.delimiter });
+    else this.emitStatement();
+    this.held = undefined;
+    this.isPassing = false;
+  }
+
+  private emitStatement(): void {
+    const { held: text = "", startLine: line, delimiter, hasEscapes } = this;
+    const { verb, target } = describeStatement(text);
+    const isWhole = !this.isPassing;
+    this.pieces.push({ kind: "statement", text, isWhole, line, delimiter, hasEscapes, verb, target });
+    this.held = "";
+    if (verb === "SET" && isWhole && /sql_mode/i.test(text)) this.followSqlMode(text);
+  }
+
+  /** The client follows NO_BACKSLASH_ESCAPES, which dump tools set for a program that was created under it. */
+  private followSqlMode(text: string): void {
+    const words = [...tokeniseSql(text)].map(({ kind, text: word }) =>
+      kind === "string" ? `'${/NO_BACKSLASH_ESCAPES/i.exec(word)?.[0] ?? ""}'` : word,
+    );
+    const before = this.hasEscapes;
+    for (const [, saved, restored, value] of words.join(" ").toUpperCase().matchAll(SQL_MODE_ASSIGNMENT)) {
+      if (saved !== undefined) this.savedEscapes.set(saved, before);
+      else if (restored !== undefined) this.hasEscapes = this.savedEscapes.get(restored) ?? true;
+      else this.hasEscapes = !/^(?!REPLACE).*NO_BACKSLASH_ESCAPES/.test(value ?? "");
+    }
+    if (this.hasEscapes !== before) this.patterns = buildPatterns(this.delimiter, this.hasEscapes);
+  }
+}
+
+/**
+ * Yields the pieces in batches. The last piece has the kind `end`.
+ * @throws InvalidSqlFileError if the file ends inside quotes or a comment
+ */
+export async function* splitSqlStream(source: AsyncIterable<Buffer>): AsyncGenerator<SqlPiece[]> {
+  const splitter = new SqlSplitter();
+  for await (const chunk of source)
+    for (let at = 0; at < chunk.length; at += MAX_CHUNK_BYTES)
+      yield splitter.push(chunk.toString("latin1", at, at + MAX_CHUNK_BYTES), false);
+  yield splitter.push("", true);
+}
+
+/** Comments between statements are omitted, and every statement stays on its line. */
+export function formatSqlPiece(piece: SqlPiece): string {
+  if (piece.kind === "comment" || piece.kind === "end") return "";
+  return piece.kind === "statement" && piece.isWhole ? piece.text + piece.delimiter : piece.text;
+}
+
+export const isRowStatement = ({ verb }: SqlStatement): boolean =>
+  verb === "INSERT" || verb === "REPLACE" || verb === "UPDATE" || verb === "DELETE";
+
+export const createsStoredProgram = ({ verb, target }: SqlStatement): boolean =>
+  verb === "CREATE" && /^(PROCEDURE|FUNCTION|TRIGGER|EVENT)$/.test(target?.kind ?? "");

@@ -1,0 +1,47 @@
+/** Fuzz checks for the import filter. */
+import assert from "node:assert/strict";
+import { filterDump } from "../../lib/sqlDump/importFilter";
+import { formatSqlPiece, isRowStatement, splitSqlStream, type SqlPiece } from "../../lib/sqlDump/statements";
+import { LAYOUT_TOOLS, readLayoutDump } from "../dumps/layouts";
+
+export const IMPORT_FILTER_CORPUS = [
+  ...LAYOUT_TOOLS.map(readLayoutDump),
+  "/*M!999999\\- sandbox */\n-- MariaDB dump 10.19\nCREATE TABLE `t` (\n  `a` int,\n  `b` int GENERATED ALWAYS AS (`a` * 2) VIRTUAL\n) ENGINE=Aria PAGE_CHECKSUM=1;\nINSERT INTO `t` VALUES (1,2);\nUNLOCK TABLES;\n",
+  "SET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ 'a:1,\nb:2';\nCREATE DATABASE `a` /*!80016 DEFAULT ENCRYPTION='N' */;\nSET @m=@@sql_mode, sql_mode='NO_BACKSLASH_ESCAPES';\nINSERT t VALUES ('\\');\nSET sql_mode=@m;\nUSE `mysql`;\nDELETE FROM user;\n",
+].map((text) => Buffer.from(text));
+
+async function collect(batches: AsyncIterable<SqlPiece[]>): Promise<SqlPiece[]> {
+  const all: SqlPiece[] = [];
+  for await (const pieces of batches) all.push(...pieces);
+  return all;
+}
+
+const countRowStatements = (pieces: readonly SqlPiece[]): number =>
+  pieces.filter((piece) => piece.kind === "statement" && isRowStatement(piece)).length;
+
+/** Returns the filtered file, after checking that each statement that writes rows kept its text and line. */
+export async function checkImportFilter(file: Buffer, open: () => AsyncIterable<Buffer>): Promise<string> {
+  const original = await collect(splitSqlStream(open()));
+  const pieces = await collect(filterDump(open()));
+  if (
+    !original.some(
+      (piece) => piece.kind === "statement" && /^(mysql|sys|porpoise)$/.test(piece.target?.db ?? ""),
+    )
+  )
+    assert.equal(countRowStatements(pieces), countRowStatements(original), "rows were removed");
+  const input = file.toString("latin1");
+  let [output, line] = ["", 1];
+  for (const piece of pieces) {
+    if (piece.kind === "statement" && isRowStatement(piece)) {
+      assert(input.includes(piece.text.replace(/\n$/, "")), "row data changed");
+      assert.equal(
+        input.split("\n")[line - 1]?.includes(piece.text.split("\n")[0] ?? ""),
+        true,
+        "rows moved to another line",
+      );
+    }
+    const text = formatSqlPiece(piece);
+    [output, line] = [output + text, line + text.split("\n").length - 1];
+  }
+  return output;
+}
