@@ -194,8 +194,9 @@ function buildContainer(
       ...(isWatcher ? [] : [{ name: "PEPR_API_PATH", value: WEBHOOK_API_PATH }]),
       // The Porpoise image sets this variable, but a standard Node.js image does not.
       ...(program.installer ? [{ name: "NODE_ENV", value: "production" }] : []),
-      ...buildEnvironment(options),
       ...(isWatcher ? [OPENSHIFT_SCC_VARIABLE] : []),
+      // These come last, because the chart appends the optional ones.
+      ...buildEnvironment(options),
     ],
     // The process starts in a second or two, whereas Pepr's probes wait ten. This probe avoids /readyz, so
     // that the pod can wait out an API server outage.

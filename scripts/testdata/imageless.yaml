@@ -78,6 +78,11 @@ spec:
               value: info
             - name: NODE_ENV
               value: production
+            - name: PORPOISE_OPENSHIFT_SCC
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['openshift.io/scc']
             - name: SSL_KEY_PATH
               value: /etc/certs/tls.key
             - name: SSL_CERT_PATH
@@ -92,11 +97,6 @@ spec:
               value: '1000000'
             - name: PEPR_MAX_CACHE_MISS_WINDOWS
               value: '10'
-            - name: PORPOISE_OPENSHIFT_SCC
-              valueFrom:
-                fieldRef:
-                  apiVersion: v1
-                  fieldPath: metadata.annotations['openshift.io/scc']
           image: docker.io/library/node:24-slim
           imagePullPolicy: IfNotPresent
           livenessProbe:

@@ -424,6 +424,11 @@ spec:
               value: 'false'
             - name: LOG_LEVEL
               value: info
+            - name: PORPOISE_OPENSHIFT_SCC
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['openshift.io/scc']
             - name: SSL_KEY_PATH
               value: /etc/certs/tls.key
             - name: SSL_CERT_PATH
@@ -438,11 +443,6 @@ spec:
               value: '1000000'
             - name: PEPR_MAX_CACHE_MISS_WINDOWS
               value: '10'
-            - name: PORPOISE_OPENSHIFT_SCC
-              valueFrom:
-                fieldRef:
-                  apiVersion: v1
-                  fieldPath: metadata.annotations['openshift.io/scc']
           image: localhost/porpoise/porpoise:0.1.0
           imagePullPolicy: IfNotPresent
           livenessProbe:
