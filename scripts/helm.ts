@@ -1,5 +1,5 @@
-/** Builds Helm from its Go module unless it is cached, and prints the path of the binary. */
-import { buildGoTestTool } from "../sandbox/binaries";
+/** Downloads or builds Helm 3 unless it is cached, and prints the path of the binary. */
+import { installHelm } from "../test/kit/gitOps/installHelm";
 import { reportScriptFailure } from "./lib/fail";
 
-buildGoTestTool("helm").then((path) => console.log(path), reportScriptFailure);
+installHelm(3).then((path) => console.log(path), reportScriptFailure);

@@ -7,11 +7,9 @@
  */
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
 import type { CpuArchitecture } from "./images/architecture";
 import { listShippedNpmPackages, UNUSED_NPM_PACKAGES } from "./images/base";
 import { POD_BUNDLE_ENTRY_POINTS } from "./images/bundle";
-import { REPRODUCIBLE_TAR_FLAGS } from "./images/oci";
 import { writeMultiPlatformImage } from "./images/platforms";
 import { version } from "../package.json";
 import { buildMysqlReleaseImage, buildPorpoiseReleaseImage } from "../sandbox/images";
@@ -21,6 +19,7 @@ import { runHostCommand } from "./lib/run";
 import { CHECKOUT_ROOT } from "./lib/directories";
 import { reportScriptFailure } from "./lib/fail";
 import { listBundledNpmPackages } from "./licences";
+import { writeChartArchive } from "./release/chartArchive";
 import { getReleaseFileNames, findReleaseProblems, writeReleaseChecksums } from "./release/check";
 import {
   renderSpdxDocument,
@@ -73,18 +72,7 @@ async function writeInstallation(): Promise<void> {
     timeoutMs: 1_800_000,
   });
   copyFileSync(join(CHECKOUT_ROOT, "dist/porpoise.yaml"), join(FOLDER, FILES.manifest));
-  const archive = join(SCRATCH, "chart.tar");
-  const owner = ["--owner=0", "--group=0", "--mode=u=rwX,go=rX", "--transform=s,^[.],porpoise,"];
-  await runHostCommand("tar", [
-    ...REPRODUCIBLE_TAR_FLAGS,
-    ...owner,
-    "-C",
-    join(CHECKOUT_ROOT, "dist/porpoise-chart"),
-    "-cf",
-    archive,
-    ".",
-  ]);
-  writeFileSync(join(FOLDER, FILES.chart), gzipSync(readFileSync(archive), { level: 9 }));
+  writeChartArchive(join(CHECKOUT_ROOT, "dist/porpoise-chart"), join(FOLDER, FILES.chart));
 }
 
 const listBundledDependencies = async (...entries: string[]): Promise<readonly ThirdPartyPackage[]> =>

@@ -1,11 +1,10 @@
-/** Checks that the chart renders the same objects as the plain manifest. Helm is built if it is missing. */
+/** Checks that the chart renders the same objects as the plain manifest. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
-import { buildGoTestTool } from "../../sandbox/binaries";
 import { runHostCommand } from "../../scripts/lib/run";
 import { packBundlesForConfigMaps } from "../../scripts/images/packages";
 import { readCrds } from "../../scripts/build";
@@ -17,6 +16,7 @@ import {
   isWebhookConfiguration,
   type KubernetesManifest,
 } from "../../cli/install/buildManifests";
+import { installHelm } from "../kit/gitOps/installHelm";
 import { readSamplePeprBuild } from "../samples/peprBuild";
 
 /** Building Helm takes a few minutes on two cores. */
@@ -38,7 +38,7 @@ const manifestsFor = (options: InstallOptions): KubernetesManifest[] =>
 const parseOptions = (environment: Record<string, string> = {}) => parseInstallOptions(environment);
 
 beforeAll(async () => {
-  helm = await buildGoTestTool("helm");
+  helm = await installHelm(3);
   directory = mkdtempSync(join(tmpdir(), "porpoise-chart-"));
   writeHelmChart(chart(), manifestsFor, config);
 }, BUILD_MS);

@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { dump } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
-import { getSandboxBinaryPath, buildGoTestTool } from "../../sandbox/binaries";
+import { getSandboxBinaryPath } from "../../sandbox/binaries";
 import { runHostCommand } from "../../scripts/lib/run";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { readCrds } from "../../scripts/build";
@@ -16,6 +16,7 @@ import type { InstallOptions } from "../../cli/install/manifest";
 import { parseInstallOptions } from "../../cli/install/options";
 import { buildInstallManifests, type KubernetesManifest } from "../../cli/install/buildManifests";
 import { runKubectlWithConfig, startApiServer, type TestApiServer } from "../kit/apiserver/start";
+import { installHelm } from "../kit/gitOps/installHelm";
 import { readDocCommands } from "../samples/docCommands";
 import { readSamplePeprBuild } from "../samples/peprBuild";
 import { waitUntil } from "../kit/waits";
@@ -37,7 +38,7 @@ const manifestsFor = (environment: Record<string, string>): KubernetesManifest[]
   buildManifests(parseInstallOptions(environment));
 
 beforeAll(async () => {
-  helm = await buildGoTestTool("helm");
+  helm = await installHelm(3);
   api = await startApiServer({ controllers: ["namespace-controller"] });
   directory = dirname(api.kubeconfig);
 }, BUILD_MS);

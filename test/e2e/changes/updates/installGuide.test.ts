@@ -10,12 +10,13 @@ import { afterAll, beforeAll, describe, expect } from "vitest";
 import { version } from "../../../../package.json";
 import { applyExampleCluster, deleteNamespace } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
+import { installHelm } from "../../../kit/gitOps/installHelm";
 import { waitFor } from "../../../kit/waits";
 import { WriteLoadGenerator } from "../../../kit/clients/writers";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { LOCAL_IMAGE_NAMES } from "../../../../scripts/images/names";
+import { writeChartArchive } from "../../../../scripts/release/chartArchive";
 import { getSandboxPaths } from "../../../../sandbox/config";
-import { buildGoTestTool } from "../../../../sandbox/binaries";
 import { loadPorpoiseImage } from "../../../../sandbox/images";
 import { applyManifests, kubectl } from "../../../../sandbox/kube";
 import { runHostCommand } from "../../../../scripts/lib/run";
@@ -128,7 +129,7 @@ describe("docs/install.md", () => {
   let before: ClusterPodSnapshot;
 
   beforeAll(async () => {
-    path = dirname(await buildGoTestTool("helm"));
+    path = dirname(await installHelm(3));
     await loadPorpoiseImage();
     const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
     await applyManifests([
@@ -187,7 +188,7 @@ describe("docs/install.md", () => {
     await expectNoRestartOrFailover(SHOP, before);
   });
 
-  scenario("Helm installs both over an existing installation and from scratch", async () => {
+  scenario("Helm installs both over an existing installation and from the release archive", async () => {
     await upgrade("helm");
     await expectControllerReconciles(SHOP);
     await runShell("helm uninstall porpoise --namespace pepr-system --wait");
@@ -195,7 +196,9 @@ describe("docs/install.md", () => {
       "mysqlclusters",
     );
     await expectNoRestartOrFailover(SHOP, before);
-    await runDocumentedBlock("helm");
+    const [chart, archive] = ["dist/porpoise-chart", join(npmCache, "porpoise-chart.tgz")];
+    writeChartArchive(join(CHECKOUT_ROOT, chart), archive);
+    for (const line of readDocCommands("helm")) await runShell(line.replace(chart, archive));
     await expectControllerReconciles(SHOP);
     await expectNoRestartOrFailover(SHOP, before);
   });
