@@ -1,30 +1,21 @@
 /**
  * Evaluates the health rules in examples/gitops/: Argo CD's under Lua 5.1, the version that Argo CD embeds, and
- * Flux's with the CEL engine of an API server. Neither tool itself runs.
+ * Flux's with the CEL engine of an API server. The statuses are samples; test/e2e/long/core/gitOps.test.ts uses real ones.
  */
-import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { load } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { getErrorMessage } from "../../../../lib/errorMessage";
 import type { HttpKubeClient } from "../../../../lib/kube/client";
 import type { KubeObject } from "../../../../lib/kube/objects";
-import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import {
   applyCrds,
   createKubeClientFromFile,
   startApiServer,
   type TestApiServer,
 } from "../../../kit/apiserver/start";
-import { DebianPackageSet } from "../../../kit/debian";
+import { evaluateArgoHealth, installLua, readFluxSpec } from "../../../kit/gitOps/healthRules";
 import { waitUntil } from "../../../kit/waits";
 
-const LUA = new DebianPackageSet("lua", ["lua5.1"]);
 const GROUP = "health.example.com";
-
-const readExample = (name: string): unknown =>
-  load(readFileSync(join(CHECKOUT_ROOT, "examples/gitops", name), "utf8"));
 
 /** Each condition is written as "type status reason". The object's generation is 2. */
 function buildStatus(conditions: readonly string[], observedGeneration = 2): object {
@@ -60,36 +51,15 @@ const CASES: readonly (readonly [what: string, health: string, kind: string, con
   ["a failed restore", "Degraded", "MySQLRestore", ["Complete False NotDone", "Failed True Error"]],
 ];
 
-function formatLuaValue(value: unknown): string {
-  if (typeof value !== "object" || value === null) return JSON.stringify(value);
-  if (Array.isArray(value)) return `{${value.map(formatLuaValue).join(", ")}}`;
-  return `{${Object.entries(value)
-    .map(([key, one]) => `${key} = ${formatLuaValue(one)}`)
-    .join(", ")}}`;
-}
-
-/** The script gets no library, because Argo CD disables most of them by default. */
-function evaluateArgoScript(status: object | undefined): string {
-  const { data } = readExample("argocd-cm.yaml") as { data: Record<string, string> };
-  const kinds = load(data["resource.customizations"] ?? "") as Record<string, Record<string, string>>;
-  const obj = formatLuaValue({ metadata: { generation: 2 }, ...(status && { status }) });
-  const input = `local function check()\n${kinds["porpoise.dev/*"]?.["health.lua"]}\nend
-    local health = setfenv(check, { obj = ${obj}, ipairs = ipairs })()
-    assert(type(health.message) == "string")
-    io.write(health.status)`;
-  const [command, ...words] = LUA.buildCommand("usr/bin/lua5.1");
-  return execFileSync(command, [...words, "-"], { input, encoding: "utf8" });
-}
+const evaluateArgoScript = (status: object | undefined): string | undefined =>
+  evaluateArgoHealth([{ metadata: { generation: 2 }, ...(status && { status }) }])[0];
 
 let api: TestApiServer;
 let kube: HttpKubeClient;
 
 /** Installs a policy that rejects every Probe with the verdict of Flux's rules, in Flux's order. */
 async function installFluxRules(): Promise<void> {
-  const { spec } = readExample("flux-kustomization.yaml") as {
-    spec: { healthCheckExprs: Record<"kind" | "failed" | "current", string>[] };
-  };
-  const validations = spec.healthCheckExprs.map(({ kind, failed, current }) => ({
+  const validations = readFluxSpec().healthCheckExprs.map(({ kind, failed, current }) => ({
     expression: `object.spec.kind != '${kind}'`,
     messageExpression: `[object.spec.status].map(status, (${failed}) ? 'Degraded' : (${current}) ? 'Healthy' : 'Progressing')[0]`,
   }));
@@ -139,7 +109,7 @@ function evaluateFluxRules(kind: string, status: object): Promise<string | undef
 }
 
 beforeAll(async () => {
-  await LUA.install();
+  await installLua();
   api = await startApiServer();
   kube = createKubeClientFromFile(api.kubeconfig);
   await installFluxRules();
