@@ -60,8 +60,8 @@ export function buildAuditedState(): ObservedPolicyState {
   const status = { conditions: buildConditions(HEALTHY_CONDITIONS), members, backup: { last: lastNight } };
   return {
     cluster: { ...cluster, status } as MySQLCluster,
-    schedules: [{ ...schedule, status: { ...ready, restoreTest: { lastResult } } } as MySQLBackupSchedule],
-    users: [{ ...user, status: ready } as MySQLUser],
+    schedules: [{ ...schedule, status: { ...ready, restoreTest: { lastResult } } }],
+    users: [{ ...user, status: ready }],
     nodeZones: new Map(members.map(({ node }, index) => [node, `zone-${index}`])),
     storageClasses: [{ name: "disks", isDefault: true, isExpandable: true }],
     nowMs: Date.parse("2026-11-21T12:00:00Z"),

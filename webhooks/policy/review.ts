@@ -33,11 +33,7 @@ export async function reviewClusterPolicy(
   previous: MySQLCluster | undefined,
   reader: AdmissionReader,
 ): Promise<ValidationProblem[]> {
-  // A check runs no instances. An ID that a user supplies could attach it to the volumes of a real cluster.
-  const id = next.metadata.annotations?.[ANNOTATION.clusterId];
-  const isCheck =
-    isMigrationCheck(next) &&
-    (id === undefined || id === previous?.metadata.annotations?.[ANNOTATION.clusterId]);
+  const isCheck = runsNoInstances(next, previous);
   if (isCheck && !previous) return [];
   // The policy was not applied to the check, so the edit that makes it a real cluster counts as the creation.
   const baseline = previous && isMigrationCheck(previous) && !isCheck ? undefined : previous;
@@ -50,6 +46,12 @@ export async function reviewClusterPolicy(
   const all = findSpecViolations(next.spec);
   const added = all.filter((one) => !isTolerated(one));
   return applyPolicy({ cluster: next.metadata, added, tolerated: all.filter(isTolerated) }, reader);
+}
+
+/** A cluster ID that a user supplies could attach a migration check to the volumes of a real cluster. */
+function runsNoInstances(next: MySQLCluster, previous: MySQLCluster | undefined): boolean {
+  const [id, previousId] = [next, previous].map((one) => one?.metadata.annotations?.[ANNOTATION.clusterId]);
+  return isMigrationCheck(next) && (id === undefined || id === previousId);
 }
 
 /** The object of a request to the scale subresource. */

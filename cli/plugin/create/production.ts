@@ -59,18 +59,22 @@ export function parseProductionFlags(flags: ProductionFlags): ProductionSettings
   return undefined;
 }
 
-function parseStoreLocation(flags: ProductionFlags): ProductionSettings["location"] {
-  const { store = "", "store-region": region, "store-endpoint": endpoint } = flags;
-  const [, scheme, bucket = "", path = ""] = /^(s3|gs|azure):\/\/([\w.-]+)(?:\/([^?#]*))?$/.exec(store) ?? [];
+function parseStoreUrl(url = ""): Record<"scheme" | "bucket" | "prefix", string> {
+  const [, scheme, bucket = "", path = ""] = /^(s3|gs|azure):\/\/([\w.-]+)(?:\/([^?#]*))?$/.exec(url) ?? [];
   // The value is not repeated, because a mistaken URL may contain credentials.
   if (scheme === undefined)
     throw createUsageError(
       "--production requires --store with s3://BUCKET, gs://BUCKET or azure://CONTAINER",
     );
+  return { scheme, bucket, prefix: path.split("/").filter(Boolean).join("/") };
+}
+
+function parseStoreLocation(flags: ProductionFlags): ProductionSettings["location"] {
+  const { "store-region": region, "store-endpoint": endpoint } = flags;
+  const { scheme, bucket, prefix } = parseStoreUrl(flags.store);
   if (region !== undefined && scheme !== "s3") throw createUsageError("--store-region applies only to s3://");
   if (endpoint !== undefined && scheme === "gs")
     throw createUsageError("--store-endpoint does not apply to gs://");
-  const prefix = path.split("/").filter(Boolean).join("/");
   const common = { ...(prefix !== "" && { prefix }), ...(endpoint !== undefined && { endpoint }) };
   if (scheme === "gs") return { gcs: { bucket, ...common } };
   if (scheme === "azure") return { azure: { container: bucket, ...common } };
