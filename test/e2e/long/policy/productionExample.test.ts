@@ -78,7 +78,7 @@ beforeAll(async () => {
     'cpu: "4", memory: 16Gi': "cpu: 100m, memory: 1Gi",
     "limits: { memory: 16Gi }": "limits: { memory: 1Gi }",
     "size: 200Gi": `size: 2Gi\n    storageClass: ${CSI_STORAGE_CLASSES.growing}`,
-    [/image: \S+/.exec(PRODUCTION_EXAMPLE_TEXT)?.[0] ?? "image"]: `image: ${LOCAL_IMAGE_NAMES.mysql}`,
+    [/image: \S+/.exec(PRODUCTION_EXAMPLE_TEXT)?.[0] ?? "image"]: `image: ${LOCAL_IMAGE_NAMES.official}`,
     "region: eu-west-1 }": `endpoint: "http://${address}", pathStyle: true }`,
   };
   manifest = Object.entries(adaptations).reduce(
