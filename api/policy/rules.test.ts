@@ -7,6 +7,7 @@ import {
   buildProductionCluster,
   HEALTHY_CONDITIONS,
 } from "../../test/samples/productionExample";
+import { buildClusterLabels } from "../kinds/labels";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { findAllViolations, findSpecViolations, POLICY_RULES } from "./rules";
 import type { ObservedPolicyState } from "./stateChecks";
@@ -131,6 +132,16 @@ const STATE_CASES: [string, Change, ...string[]][] = [
     "restore-test",
   ],
   ["no account", { users: [] }, "application-account"],
+  [
+    "only the exporter's account",
+    {
+      users: users.map((one) => ({
+        ...one,
+        metadata: { ...one.metadata, labels: buildClusterLabels("shop", "exporter") },
+      })),
+    },
+    "application-account",
+  ],
   [
     "an account that is not Ready",
     { users: users.map((one) => ({ ...one, status: {} })) },

@@ -1,6 +1,7 @@
 /** The checks of the production policy that need observed state. What cannot be verified is a finding. Pure. */
 import type { ConditionType } from "../kinds/conditions";
 import { usesEphemeralStorage } from "../kinds/ephemeralStorage";
+import { LABEL, MANAGER_NAME } from "../kinds/labels";
 import { listDeclaredVoters } from "../kinds/members";
 import { MYSQLBACKUPSCHEDULE_KIND, type MySQLBackupSchedule } from "../kinds/mysqlbackupschedule";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
@@ -186,10 +187,12 @@ export function checkRestoreTest({ schedules, nowMs }: ObservedPolicyState): Pol
   });
 }
 
-/** A replica cluster receives its accounts from its source. */
+/** A replica cluster receives its accounts from its source. The controller's user for monitoring does not count. */
 export function checkApplicationAccount({ cluster, users }: ObservedPolicyState): PolicyFinding[] {
   if (cluster.spec.replicaOf !== undefined) return [];
-  const present = users.filter(({ spec }) => spec.ensure !== "absent");
+  const present = users.filter(
+    ({ metadata, spec }) => spec.ensure !== "absent" && metadata.labels?.[LABEL.managedBy] !== MANAGER_NAME,
+  );
   return requireOneOf(present, reportNotReady, {
     field: MYSQLUSER_KIND,
     problem: "no application has its own account",
