@@ -352,6 +352,11 @@ spec:
                         type: boolean,
                         description: "With mode forced, set to true to accept the loss of transactions that have not been replicated. Otherwise the operation only reports what would be lost.",
                       }
+                    acceptSourceWrites:
+                      {
+                        type: boolean,
+                        description: "For the cutover from an external server that has only read_only. Set to true to proceed although a migrated account can bypass read_only, or migrated data has changed since it was set. Later writes to that server are not replicated.",
+                      }
                     checkOnly:
                       {
                         type: boolean,

@@ -26,6 +26,7 @@ export const describeAccountChanges = (
     const changes = [
       ...(copied.password === current.password ? [] : ["password"]),
       ...(copied.privileges === current.privileges ? [] : ["privileges"]),
+      ...((copied.options ?? current.options) === current.options ? [] : ["options"]),
       ...(copied.isLocked === current.isLocked ? [] : ["lock state"]),
     ];
     return changes.length === 0

@@ -9,20 +9,32 @@ import { describeAccountChanges, SELECT_ACCOUNT_FINGERPRINTS_SQL } from "./accou
 import { queryReplicationLink } from "./linkClient";
 
 const QUERY_TIMEOUT_MS = 10_000;
+const SELECT_REPLICATED_EVENTS_SQL =
+  "SELECT CONCAT(event_schema, '.', event_name) name FROM information_schema.events WHERE status LIKE '%SIDE_DISABLED' ORDER BY 1";
 
 /** Account fingerprints become notes and do not leave the pod. @throws if the link does not respond. */
 export async function queryExternalSource(
   server: MysqldServer,
-  { check = false } = {},
+  { check = false, acceptSourceWrites = false } = {},
 ): Promise<ExternalServerState> {
   const { accounts, ...state } = await queryReplicationLink(
     server,
-    { about: "outside", check },
+    { about: "outside", check, acceptSourceWrites },
     EXTERNAL_SERVER_STATE_SCHEMA,
   );
   if (!accounts) return state;
-  const own = await server.session("siteWait").query(SELECT_ACCOUNT_FINGERPRINTS_SQL, QUERY_TIMEOUT_MS);
-  return { ...state, notes: [...describeAccountChanges(accounts, own), ...(state.notes ?? [])] };
+  const [own = [], events = []] = await server
+    .session("siteWait")
+    .batch([SELECT_ACCOUNT_FINGERPRINTS_SQL, SELECT_REPLICATED_EVENTS_SQL], QUERY_TIMEOUT_MS);
+  const disabled = `These events were created or altered on the source after the copy, and stay disabled until you enable them with ALTER EVENT after the cutover: ${events.map(({ name }) => String(name)).join(", ")}.`;
+  return {
+    ...state,
+    notes: [
+      ...describeAccountChanges(accounts, own),
+      ...(events.length === 0 ? [] : [disabled]),
+      ...(state.notes ?? []),
+    ],
+  };
 }
 
 /**

@@ -34,6 +34,7 @@ import {
   findSiteCommandBlocker,
   type SiteRolePhase,
 } from "./phase";
+import { grantNewDatabasesToOwner } from "./ownerGrants";
 import { FailedTransactionSkipper } from "./failedTransaction";
 import { SiteFailback } from "./failback";
 import { isSourceOrReplicaCluster, isNewReplicaCluster, loadSiteDemotion, readSiteWriterRows } from "./rows";
@@ -80,6 +81,8 @@ export class SiteRoleManager {
   /** Set once this leader has blocked writes for a failback. */
   private failback: SiteFailback | undefined;
   private cutOver: MigrationCutover | undefined;
+  /** The consent of the latest cutover request. */
+  private acceptSourceWrites = false;
   private skipper: FailedTransactionSkipper | undefined;
   private remoteCluster: RemoteClusterMonitor;
   /** Serialises work, so that each task sees the phase that the previous one left. */
@@ -150,8 +153,8 @@ export class SiteRoleManager {
       throw new SiteCommandRejectedError("this member is not the primary");
     if (request.do === "await") return this.waitForGtids(request);
     if (request.do === "return") return this.handleFailbackCommand(request);
-    if (request.do === "ask") return this.reportExternalSource(request.check);
-    if (request.do === "cutOver") return this.requestCutover(request.forMs);
+    if (request.do === "ask") return this.reportExternalSource({ check: request.check });
+    if (request.do === "cutOver") return this.requestCutover(request);
     if (request.do === "skip") return this.skipFailedTransaction(request);
     if (request.do === "far") return this.remoteCluster.waitForGtids(request.gtids, request.forMs);
     return this.enqueue(async () => {
@@ -309,6 +312,7 @@ export class SiteRoleManager {
     const { backlog = 0 } = this.channelManager.channel ?? {};
     if (backlog > 0 && !ignoresBacklog) return backlog;
     await this.channelManager.removeChannel();
+    if (row.former === EXTERNAL_SERVER_ID) await this.grantNewDatabases();
     // Only on a replica cluster are the GTIDs that the other cluster is missing known to change no data.
     const gtids =
       phase === "follows"
@@ -320,8 +324,23 @@ export class SiteRoleManager {
     return 0;
   }
 
-  private async reportExternalSource(check: boolean): Promise<WriterRoleResponse> {
-    const outside = await queryExternalSource(this.server, { check });
+  /** A rejected grant must not prolong the downtime. */
+  private async grantNewDatabases(): Promise<void> {
+    const { secrets, log } = this.server.options;
+    const { app } = await secrets();
+    if (!app) return;
+    await grantNewDatabasesToOwner(this.session, app.username).catch((error: unknown) => {
+      if (getMysqlErrorNumber(error) === undefined) throw error;
+      log("failed to grant the new databases to the application's account", {
+        error: getErrorMessage(error),
+      });
+    });
+  }
+
+  private async reportExternalSource(
+    options: Parameters<typeof queryExternalSource>[1],
+  ): Promise<WriterRoleResponse> {
+    const outside = await queryExternalSource(this.server, options);
     return { ...(await this.buildResponse(await this.countMissing(outside.gtids))), outside };
   }
 
@@ -333,14 +352,18 @@ export class SiteRoleManager {
    * Waits for queued work, so that the response to a cancellation (0) shows conclusively whether the cutover
    * happened.
    */
-  private async requestCutover(forMs: number): Promise<WriterRoleResponse> {
+  private async requestCutover({
+    forMs,
+    acceptSourceWrites = false,
+  }: Extract<WriterRoleRequest, { do: "cutOver" }>): Promise<WriterRoleResponse> {
+    this.acceptSourceWrites = acceptSourceWrites;
     const take = async (isWanted: () => boolean, ignoresBacklog: boolean): Promise<void> => {
       if (isWanted() && this.phase?.is === "follows")
         await this.forcePromotion((this.status?.epoch ?? 0) + 1, { ignoresBacklog });
       if (this.phase?.is !== "follows") this.cutOver?.requestFor(0);
     };
     this.cutOver ??= new MigrationCutover({
-      readSource: () => queryExternalSource(this.server),
+      readSource: () => queryExternalSource(this.server, { acceptSourceWrites: this.acceptSourceWrites }),
       countMissing: (gtids) => this.countMissing(gtids),
       promote: (isWanted, ignoresBacklog) => this.enqueue(() => take(isWanted, ignoresBacklog)),
       onError: (error) =>
@@ -349,7 +372,7 @@ export class SiteRoleManager {
     this.cutOver.requestFor(forMs);
     await this.enqueue(() => this.reconcile());
     return forMs > 0 && this.phase?.is === "follows"
-      ? this.reportExternalSource(false)
+      ? this.reportExternalSource({ acceptSourceWrites })
       : this.buildResponse();
   }
 

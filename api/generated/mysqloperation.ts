@@ -52,6 +52,8 @@ export interface MySQLOperationSpecPromote {
   readonly mode?: "planned" | "forced";
   /** With mode forced, set to true to accept the loss of transactions that have not been replicated. Otherwise the operation only reports what would be lost. */
   readonly acceptDataLoss?: boolean;
+  /** For the cutover from an external server that has only read_only. Set to true to proceed although a migrated account can bypass read_only, or migrated data has changed since it was set. Later writes to that server are not replicated. */
+  readonly acceptSourceWrites?: boolean;
   /** If true, the operation only reports whether the cluster can be promoted, and what would not work afterwards. */
   readonly checkOnly?: boolean;
 }

@@ -41,6 +41,7 @@ export const EVENT_TYPE_BY_REASON = {
   BackupPassedOver: "Warning",
   Promoted: "Normal",
   Demoted: "Normal",
+  WrittenAfterCutover: "Warning",
   ArchiveGap: "Warning",
   ArchiveWhole: "Normal",
   ArchiveIncomplete: "Warning",

@@ -54,4 +54,4 @@ export const isExternalSourceName = (source: string | undefined): boolean =>
 
 /** Returns the accounts as `user@host`. The host defaults to `%`. */
 export const listAccountsToMigrate = ({ users }: ReplicationSourceSpec): readonly string[] | undefined =>
-  users?.map((name) => (name.includes("@") ? name : `${name}@%`));
+  users?.map((name) => (name.includes("@") ? name.replace(/@$/, "@%") : `${name}@%`));

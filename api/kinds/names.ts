@@ -51,6 +51,8 @@ export const resourceNames = {
   archive: (c: string): string => `${c}-archive`,
   /** The Deployment, Service and Secret of the replication link to the source cluster. */
   link: (c: string): string => `${c}-link`,
+  /** The Job that watches the source of a migration after the cutover. */
+  sourceWatch: (c: string): string => `${c}-source-watch`,
   /** The Deployment that serves MySQL metrics, and the MySQLUser that it connects as. */
   exporter: (c: string): string => `${c}-exporter`,
   /** The workload, Service, PodDisruptionBudget and NetworkPolicy of spec.proxy, and ProxySQL's Secret. */

@@ -37,6 +37,8 @@ export interface MigrationDestination {
   /** The values of `default_time_zone` and `sql_mode`, if the spec sets them. */
   readonly timeZone?: string;
   readonly sqlMode?: string;
+  /** The other options in the spec that affect applications (api/mysql/behaviourVariables.ts). */
+  readonly options?: Readonly<Record<string, string>>;
   /** The application's account, which becomes the definer of views and stored programs. */
   readonly owner: string;
   /** Defaults to all databases. */
@@ -73,6 +75,8 @@ export const ACCOUNT_FINGERPRINT_SCHEMA = objectSchema({
   password: stringSchema,
   privileges: stringSchema,
   isLocked: booleanSchema,
+  /** TLS requirements, limits, password options, grant options and default roles. Absent in earlier releases. */
+  options: maybe(stringSchema),
 });
 export type AccountFingerprint = InferMessage<typeof ACCOUNT_FINGERPRINT_SCHEMA>;
 /** The user attribute in which a migrated account keeps its fingerprint from the time of the copy. */
@@ -85,11 +89,13 @@ export const EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   isWritable: booleanSchema,
   /**
    * What must happen before commits stop, as a phrase that follows "Waiting for". Absent if all are
-   * read-only.
+   * read-only, and the user has accepted any risk of further writes.
    */
   open: maybe(stringSchema),
   /** Whether the endpoints are read-only for administrators too. */
   isSealed: booleanSchema,
+  /** The accounts that can write despite `read_only`. Earlier releases do not report them. */
+  bypassers: maybe(listSchema(stringSchema)),
   /** Absent while the link is not streaming the binary log. */
   lastChange: maybe(MIGRATED_CHANGE_MARKER_SCHEMA),
   /** With the migration checks: the migrated accounts. One that the source has dropped has no fingerprint. */
@@ -101,3 +107,13 @@ export const EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   notes: maybe(listSchema(stringSchema)),
 });
 export type ExternalServerState = InferMessage<typeof EXTERNAL_SERVER_STATE_SCHEMA>;
+
+const MAX_LISTED_ACCOUNTS = 10;
+
+export const formatAccountList = (accounts: readonly string[]): string =>
+  accounts.length > MAX_LISTED_ACCOUNTS
+    ? `${accounts.slice(0, MAX_LISTED_ACCOUNTS).join(", ")} and ${accounts.length - MAX_LISTED_ACCOUNTS} more`
+    : accounts.join(", ");
+
+export const describeReadOnlyBypassers = (accounts: readonly string[]): string =>
+  `These accounts can write to the source despite read_only, so stop their clients or set super_read_only: ${formatAccountList(accounts)}.`;

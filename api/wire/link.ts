@@ -26,6 +26,18 @@ export interface ExternalLinkSource {
   readonly destination: MigrationDestination;
 }
 
+/** The configuration of `backup.js watch-source`, which returns a SourceWrite or an empty object. */
+export interface SourceWatchConfig extends ExternalLinkSource {
+  /** The transactions that the cluster had at the cutover. */
+  readonly gtids: string;
+  /** RFC 3339. */
+  readonly until: string;
+}
+
+/** A change to migrated data on an external server. `object` is the table or other object, if it is known. */
+export const SOURCE_WRITE_SCHEMA = objectSchema({ server: stringSchema, object: maybe(stringSchema) });
+export type SourceWrite = InferMessage<typeof SOURCE_WRITE_SCHEMA>;
+
 /** At least one of `live` and `archive`. */
 export interface ClusterLinkSource {
   /** The source's primary, and the folders with the source's account and CA. */
@@ -52,7 +64,7 @@ export const LINK_QUERY_PREFIX = "ASK ";
 
 export const LINK_QUERY_SCHEMA = variant("about", [
   /** Returns the external server's state. With `check`, it also runs the migration checks. */
-  objectSchema({ about: literal("outside"), check: booleanSchema }),
+  objectSchema({ about: literal("outside"), check: booleanSchema, acceptSourceWrites: maybe(booleanSchema) }),
   /**
    * Runs statements on the external server, in a session that lasts as long as the connection to the link.
    */

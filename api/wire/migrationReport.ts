@@ -2,6 +2,7 @@
  * The result of a migration's preflight check. The Job writes it to its log, because a termination message
  * holds only 4 KiB, and `kubectl porpoise preflight` reads it from there.
  */
+import { formatCount } from "../../lib/formatCount";
 import {
   listSchema,
   mapSchema,
@@ -37,4 +38,14 @@ export function parseMigrationReportLine(line: string): MigrationReport | undefi
     /^\S+ preflight report: (.+)/s.exec(line)?.[1],
   );
   return typeof report === "string" ? undefined : report;
+}
+
+/** The start of the termination message of a Job that has completed the check. The controller parses it. */
+export const formatFindingCounts = ({ source, problems, warnings }: MigrationReport): string =>
+  `found ${formatCount(problems.length, "problem")} and ${formatCount(warnings.length, "warning")} on ${source}.`;
+
+/** Returns undefined if the Job ended for another reason. `error` may have a prefix that ends with a colon. */
+export function parseProblemCount(error: string): number | undefined {
+  const [, count] = /^(?:[^:]*: )?found ([\d,]+) problems? and /.exec(error) ?? [];
+  return count === undefined ? undefined : Number(count.replaceAll(",", ""));
 }

@@ -139,7 +139,7 @@ export const WRITER_ROLE_REQUEST_SCHEMA = variant("do", [
    * For `forMs`, becomes the writer as soon as the external source is read-only and fully replicated. 0
    * cancels.
    */
-  objectSchema({ do: literal("cutOver"), forMs: countSchema }),
+  objectSchema({ do: literal("cutOver"), forMs: countSchema, acceptSourceWrites: maybe(booleanSchema) }),
   /** For `forMs`, requests the writer role from a remote cluster. 0 cancels. */
   objectSchema({ do: literal("want"), forMs: countSchema }),
   /** Returns the remote cluster's equivalent of the response to `await`. */

@@ -116,6 +116,41 @@ describe("promote", () => {
     expect(w.kube.find("Deployment retail/shop-link")).toBeUndefined();
   });
 
+  test("passes the consent on, warns about accounts that bypass read_only, and then watches the source", async () => {
+    outside = { ...OPEN, bypassers: ["admin@%"] };
+    w.createOperation("act", { type: "promote", promote: { acceptSourceWrites: true } });
+    await w.run();
+    expect(requests.at(-1)).toMatchObject({ do: "cutOver", acceptSourceWrites: true });
+    reportSiteStatus({ phase: "writes", epoch: 1 });
+    await w.run();
+    expect(w.status("act").result).toMatch(
+      /Job shop-source-watch watches .+ Warning: .+ despite read_only.+: admin@%\.$/,
+    );
+    const { spec } = w.kube.find<KubeObject & { spec: { template: KubeObject } }>(
+      "Job retail/shop-source-watch",
+    )!;
+    expect(JSON.stringify(spec)).toContain('"secretName":"old"');
+
+    const endWatch = async (result: object): Promise<void> => {
+      const metadata = { ...spec.template.metadata, name: "watch", namespace: "retail" };
+      const containerStatuses = [{ state: { terminated: { message: JSON.stringify(result) } } }];
+      w.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status: { containerStatuses } } as KubeObject);
+      await w.run();
+    };
+    for (const result of [{}, { error: "the Job was terminated by SIGTERM" }]) {
+      await endWatch(result);
+      expect(w.condition("FormerSourceIdle").status).toBeUndefined();
+    }
+    await endWatch({ server: "first:3307", object: "shop.orders" });
+    expect(w.condition("FormerSourceIdle")).toMatchObject({
+      status: "False",
+      message: expect.stringContaining("first:3307 has committed a change to shop.orders"),
+    });
+    expect(
+      w.kube.all("Event").filter((event) => JSON.stringify(event).includes("WrittenAfterCutover")),
+    ).toHaveLength(1);
+  });
+
   test.each([
     ["Cancelled", () => w.cancel("act")],
     ["Failed", () => (w.nowMs += 2 * 3_600_000)],

@@ -6,6 +6,8 @@
 import { getOperationTimeout } from "../../api/kinds/mysqloperation";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { formatExternalSourceName } from "../../api/kinds/externalSource";
+import { resourceNames } from "../../api/kinds/names";
+import { describeReadOnlyBypassers } from "../../api/wire/externalServer";
 import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import {
   PROMOTION_REQUEST_TTL_MS,
@@ -13,6 +15,8 @@ import {
   type WriterRoleRequest,
 } from "../../api/wire/site";
 import { formatCount } from "../../lib/formatCount";
+import type { ReconcileContext } from "../core/run/context";
+import { SOURCE_WATCH_HOURS, startSourceWatch } from "../failover/sites/sourceWatch";
 import { buildClusterRef, createOwnPrimaryClient } from "../core/run/siteClients";
 import {
   getPreOperationValue,
@@ -32,16 +36,18 @@ const CUTOVER_STEP = "cut over";
 const CATCH_UP_MS = 5_000;
 /** The longest GTID set that is printed in full. */
 const MAX_GTID_TEXT_LENGTH = 200;
+const MAX_STEP_MESSAGE_LENGTH = 1_000;
 
 type Effect = "check" | "wait" | "force" | "stop" | "finish";
 
-const buildStep = (phase: OperationStepState["phase"], loss?: string): readonly OperationStepState[] => [
-  { name: CUTOVER_STEP, phase, message: loss },
+const buildStep = (phase: OperationStepState["phase"], risk?: string): readonly OperationStepState[] => [
+  { name: CUTOVER_STEP, phase, message: risk },
 ];
 /**
- * The possible data loss of a forced promotion, which cannot be determined once the cluster accepts writes.
+ * The possible data loss of a forced promotion, or the warning of a planned one. Neither can be determined once
+ * the cluster accepts writes.
  */
-const getRecordedLoss = (situation: OperationSituation): string | undefined =>
+const getRecordedRisk = (situation: OperationSituation): string | undefined =>
   findRecordedStep(situation, CUTOVER_STEP)?.message;
 const getSourceName = (situation: OperationSituation): string =>
   getPreOperationValue(situation, "outside") ?? "";
@@ -61,9 +67,10 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
   next(situation) {
     const { checkOnly, mode } = situation.operation.spec.promote ?? {};
     if (checkOnly === true) return { steps: buildStep("Running"), effect: "check" };
-    if (acceptsWrites(situation)) return finishCutover(situation);
+    if (acceptsWrites(situation))
+      return { steps: buildStep("Running", getRecordedRisk(situation)), effect: "finish" };
     return {
-      steps: buildStep("Running", getRecordedLoss(situation)),
+      steps: buildStep("Running", getRecordedRisk(situation)),
       effect: mode === "forced" ? "force" : "wait",
     };
   },
@@ -74,36 +81,57 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
       : { steps: buildStep("Running"), effect: "stop" },
   // The operation ends only after the primary is told to stop, because it may be opening for writes right
   // now.
-  giveUp: () => ({ end: undefined, effect: "stop" }),
+  giveUp: (situation) => ({ end: undefined, effect: acceptsWrites(situation) ? "finish" : "stop" }),
   async act(context, situation, effect) {
-    if (effect === "finish")
-      return void (await context.kube.patch(buildClusterRef(context), { spec: { replicaOf: null } }));
     const { leader } = situation.members;
     const primary = leader && createOwnPrimaryClient(context, leader.name);
     const unanswered = (why: string): OperationDecision<Effect> =>
       effect === "stop"
         ? { steps: buildStep("Failed"), end: buildUnconfirmedOutcome(situation, why) }
-        : waitFor(why, getRecordedLoss(situation));
+        : waitFor(why, getRecordedRisk(situation));
     if (!primary) return unanswered("this cluster to have a primary");
-    return executeEffect(effect, { situation, order: (request) => primary.order(request) }).catch(
-      (error: unknown) => unanswered(`the primary to accept the request: ${getErrorMessage(error)}`),
+    const cutover = { situation, order: (request: WriterRoleRequest) => primary.order(request) };
+    if (effect === "finish") return finishCutover(context, cutover);
+    return executeEffect(effect, cutover).catch((error: unknown) =>
+      unanswered(`the primary to accept the request: ${getErrorMessage(error)}`),
     );
   },
 };
 
-const waitFor = (waitsFor: string, loss?: string): OperationDecision<Effect> => ({
-  steps: buildStep("Running", loss),
+const waitFor = (waitsFor: string, risk?: string): OperationDecision<Effect> => ({
+  steps: buildStep("Running", risk),
   waitsFor,
 });
 
-function finishCutover(situation: OperationSituation): OperationDecision<Effect> {
-  const { name } = situation.cluster.metadata;
-  const loss = getRecordedLoss(situation);
-  const lost = loss === undefined ? "" : ` Possible data loss: ${loss}`;
-  const end = buildSucceededOutcome(
-    `Promoted ${name}: it now accepts writes and no longer replicates from ${getSourceName(situation)}. Keep that server read-only. To be able to fail back, make it replicate from this cluster now (docs/migration.md).${lost}`,
-  );
-  return { steps: buildStep("Succeeded", loss), effect: "finish", end };
+/** The watch starts first, because it needs `spec.replicaOf`. */
+async function finishCutover(
+  context: ReconcileContext,
+  cutover: CutoverContext,
+): Promise<OperationDecision<Effect>> {
+  const { situation } = cutover;
+  const watch = context.cluster.spec.replicaOf ? [await tryStartingWatch(context, cutover)] : [];
+  await context.kube.patch(buildClusterRef(context), { spec: { replicaOf: null } });
+  const risk = getRecordedRisk(situation);
+  const label = situation.operation.spec.promote?.mode === "forced" ? "Possible data loss" : "Warning";
+  const result = [
+    `Promoted ${context.name}: it now accepts writes and no longer replicates from ${getSourceName(situation)}. Keep that server read-only. To be able to fail back, make it replicate from this cluster now (docs/migration.md).`,
+    ...watch,
+    ...(risk === undefined ? [] : [`${label}: ${risk}`]),
+  ];
+  return { steps: buildStep("Succeeded", risk), end: buildSucceededOutcome(result.join(" ")) };
+}
+
+/** Returns a sentence for the result. The cutover has happened, so an error must not fail the operation. */
+async function tryStartingWatch(context: ReconcileContext, { order }: CutoverContext): Promise<string> {
+  try {
+    const { base, gtids } = await order({ do: "await", gtids: "", forMs: 0 });
+    const missing = await startSourceWatch(context, base ?? gtids);
+    return missing === undefined
+      ? `Job ${resourceNames.sourceWatch(context.name)} watches that server for writes for ${SOURCE_WATCH_HOURS} hours.`
+      : `That server is not watched for writes, because the watch needs ${missing}.`;
+  } catch (error) {
+    return `That server is not watched for writes (${getErrorMessage(error)}).`;
+  }
 }
 
 interface CutoverContext {
@@ -118,21 +146,40 @@ async function executeEffect(
   const { situation, order } = cutover;
   if (effect === "check") return checkReadiness(cutover);
   if (effect === "force") return forceCutover(cutover);
-  const { status, outside, missing } = await order({
+  const { acceptSourceWrites } = situation.operation.spec.promote ?? {};
+  const response = await order({
     do: "cutOver",
     forMs: effect === "wait" ? PROMOTION_REQUEST_TTL_MS : 0,
+    ...(acceptSourceWrites === true && { acceptSourceWrites }),
   });
-  if (status.phase !== "follows") return waitFor("the primary to open for writes");
-  if (effect === "stop") return { steps: buildStep("Skipped"), end: buildAbortedOutcome(situation) };
-  if (status.problem !== undefined) return waitFor(`replication to resume: ${status.problem}`);
-  if (outside?.open !== undefined) return waitFor(outside.open);
+  const { status, outside } = response;
+  if (effect === "stop" && status.phase === "follows")
+    return { steps: buildStep("Skipped"), end: buildAbortedOutcome(situation) };
+  const { bypassers = [] } = outside ?? {};
+  const warning =
+    bypassers.length === 0
+      ? getRecordedRisk(situation)
+      : describeReadOnlyBypassers(bypassers).slice(0, MAX_STEP_MESSAGE_LENGTH);
+  // An agent of an earlier release does not pass the consent on to the link.
+  const isAgentOld = acceptSourceWrites === true && outside !== undefined && outside.bypassers === undefined;
+  return {
+    ...waitFor(describeWait(response, situation), warning),
+    ...(isAgentOld && { needsCurrentAgents: true }),
+  };
+}
+
+function describeWait(
+  { status, outside, missing }: WriterRoleResponse,
+  situation: OperationSituation,
+): string {
+  if (status.phase !== "follows") return "the primary to open for writes";
+  if (status.problem !== undefined) return `replication to resume: ${status.problem}`;
+  if (outside?.open !== undefined) return outside.open;
   const { object } = outside?.lastChange ?? {};
   const lastChange = object === undefined ? "" : ` (the last change was to ${object})`;
-  return waitFor(
-    missing > 0
-      ? `at least ${formatCount(missing, "remaining transaction")} to be applied${lastChange}`
-      : `${getSourceName(situation)} to stop changing the migrated data${lastChange}`,
-  );
+  return missing > 0
+    ? `at least ${formatCount(missing, "remaining transaction")} to be applied${lastChange}`
+    : `${getSourceName(situation)} to stop changing the migrated data${lastChange}`;
 }
 
 function buildAbortedOutcome(situation: OperationSituation): OperationDecision["end"] {
@@ -197,7 +244,7 @@ async function forceCutover({ situation, order }: CutoverContext): Promise<Opera
   });
   const { status, outside, gtids } = await order({ do: "ask", check: false });
   if (status.phase !== "follows" || !members.leader)
-    return waitFor("the primary to open for writes", getRecordedLoss(situation));
+    return waitFor("the primary to open for writes", getRecordedRisk(situation));
   if (outside?.isWritable === true)
     return refused(
       `${source} is reachable and accepts writes. Use a planned promotion, which loses no data.`,
@@ -208,7 +255,7 @@ async function forceCutover({ situation, order }: CutoverContext): Promise<Opera
     const remedy = `Porpoise cannot keep ${source} read-only if it comes back. To proceed, retry with acceptDataLoss: true.`;
     return refused(`${cluster.metadata.name} can be promoted. Possible data loss: ${loss} ${remedy}`);
   }
-  if (getRecordedLoss(situation) === undefined) return waitFor("the possible data loss to be recorded", loss);
+  if (getRecordedRisk(situation) === undefined) return waitFor("the possible data loss to be recorded", loss);
   const taken = await order({ do: "take", epoch: status.epoch + 1 });
   return waitFor(
     taken.missing === 0

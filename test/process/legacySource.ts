@@ -101,7 +101,7 @@ export function expectLegacySourceReport(
     expect.arrayContaining(
       matching(
         /time zone is SYSTEM.+Europe\/Berlin/,
-        /Set sql_mode: ""/,
+        /Set sql_mode: "(TIME_TRUNCATE_FRACTIONAL)?"/,
         /not migrated: .*forgotten@%/,
         /quote them: shop.scores.rank/,
       ),

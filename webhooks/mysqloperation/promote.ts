@@ -82,7 +82,7 @@ function describeCutover({ cluster, promote: options = {} }: MySQLOperation["spe
   if (options.checkOnly === true)
     return `promote: ${source} is only checked for the cutover; nothing changes`;
   if (options.mode !== "forced")
-    return `promote: ${cluster} becomes writable as soon as you make ${source} read-only`;
+    return `promote: ${cluster} becomes writable as soon as you make ${source} read-only${options.acceptSourceWrites === true ? "; later writes that bypass read_only there are lost" : ""}`;
   return options.acceptDataLoss === true
     ? `promote: ${cluster} becomes writable; irreversible: unreplicated commits on ${source} are lost`
     : `promote: ${cluster} only reports the possible data loss; nothing changes without acceptDataLoss: true`;

@@ -14,7 +14,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { ArchiverConfig } from "../../api/wire/archive";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
 import type { CloneJobConfig } from "../../api/wire/clone";
-import type { ReplicationLinkConfig } from "../../api/wire/link";
+import type { ReplicationLinkConfig, SourceWatchConfig } from "../../api/wire/link";
 import type { MigrationJobConfig } from "../../api/wire/externalServer";
 import type {
   BackupJobConfig,
@@ -52,6 +52,7 @@ import { verifySnapshotBackup } from "./physical/snapshot";
 import { takeLogicalBackup } from "./dump/dump";
 import { runBinlogGateway } from "../binlogGateway/gateway";
 import { runReplicationLink } from "../link/link";
+import { watchFormerSource } from "../link/sourceWatch";
 import { copyExternalServer } from "../migration/initialCopy";
 import { checkSchemaForUpgrade } from "./upgradeCheck/checkSchema";
 import { initialiseFromSql } from "./dump/init";
@@ -181,6 +182,8 @@ const STANDALONE_COMMANDS = {
     await runReplicationLink(config, { signal, log });
     return {};
   },
+  "watch-source": (config: SourceWatchConfig, { signal }: CommandDependencies) =>
+    watchFormerSource(config, { signal, log }),
 } as const;
 
 const COMMANDS_WITHOUT_PROGRESS: readonly string[] = [
@@ -188,6 +191,7 @@ const COMMANDS_WITHOUT_PROGRESS: readonly string[] = [
   "upgrade-check",
   "archive",
   "link",
+  "watch-source",
   "binlog-gateway",
 ];
 

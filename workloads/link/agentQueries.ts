@@ -13,7 +13,7 @@ import { parseWireMessageJson } from "../../api/wire/schema";
 import { connectToBinlogSource } from "../backup/archiver/source";
 import { ExternalReadOnlySession } from "../migration/reader";
 import { ExternalServerSession } from "../migration/server";
-import { readExternalSourceState } from "../migration/state";
+import { readExternalSourceState, readSourceRole, type LateWriteObserver } from "../migration/state";
 import { readRemotePrimary } from "./remotePrimary";
 import type { ClusterBinlogFeed } from "./clusterFeed";
 import type { ExternalCommitTracker } from "./externalCommits";
@@ -27,6 +27,7 @@ export class LinkQueryHandler {
     private readonly config: ReplicationLinkConfig,
     private readonly feed: ClusterBinlogFeed | undefined,
     private readonly tracker: ExternalCommitTracker,
+    private readonly observeLateWrites: LateWriteObserver | undefined,
   ) {}
 
   /** Returns the response as JSON, or undefined if the statement is not an agent query. */
@@ -57,6 +58,10 @@ export class LinkQueryHandler {
     const { config } = this;
     if ("outside" in config) {
       const server = await ExternalServerSession.connectToAny(config.outside, SOURCE_TIMEOUT_MS);
+      // The source may be made read-only before a cutover is requested. The cutover reports any error.
+      await readSourceRole(server)
+        .then((role) => this.observeLateWrites?.(server, role))
+        .catch(() => undefined);
       return this.tracker.committed(server).finally(() => server.close());
     }
     if (!config.live) return undefined;
@@ -77,7 +82,12 @@ export class LinkQueryHandler {
     if (!("outside" in config))
       throw new Error("the replication link is not configured to connect to an external server");
     if (question.about === "outside") {
-      const state = await readExternalSourceState(config, { checked: question.check, committed });
+      const state = await readExternalSourceState(config, {
+        checked: question.check,
+        acceptSourceWrites: question.acceptSourceWrites,
+        committed,
+        observeLateWrites: this.observeLateWrites,
+      });
       return { ...state, lastChange: tracker.filter?.lastChange };
     }
     this.reader ??= new ExternalReadOnlySession(config.outside, committed);

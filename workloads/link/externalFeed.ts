@@ -29,7 +29,11 @@ import type { ExternalCommitTracker } from "./externalCommits";
 import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
 
 type Options = Pick<LiveBinlogFeedOptions, "known" | "out" | "signal"> &
-  ExternalLinkSource & { readonly log: ExternalCommitTracker };
+  ExternalLinkSource & {
+    readonly log: ExternalCommitTracker;
+    /** Called for each change to migrated data. `serverId` identifies the server on which a client made it. */
+    readonly onChange?: (change: { readonly serverId: number; readonly object: string | undefined }) => void;
+  };
 
 const QUERY_TIMEOUT_MS = 15_000;
 /** The link inspects statements and all MariaDB events, and holds several copies of each in memory. */
@@ -59,6 +63,7 @@ export class ExternalBinlogFeed {
   private readonly filter: MigrationEventFilter;
   private numbering: SyntheticGtidAssigner | undefined;
   private pending: PendingEvent | undefined;
+  private eventServerId = 0;
 
   private constructor(
     private readonly options: Options,
@@ -68,6 +73,7 @@ export class ExternalBinlogFeed {
   ) {
     this.out = options.out;
     this.filter = new MigrationEventFilter(options.destination, randomUUID(), systemTimeZone);
+    this.filter.onChange = (object) => options.onChange?.({ serverId: this.eventServerId, object });
     if (sourceServer.isMariadb) this.mariadb = new MariadbBinlogTranslator(options.known);
   }
 
@@ -189,6 +195,7 @@ export class ExternalBinlogFeed {
 
   private beginEvent(header: Buffer): PendingEvent {
     const { type, length } = parseBinlogEventHeader(header);
+    this.eventServerId = header.readUInt32LE(5);
     this.numbering?.advancePosition(header);
     if (this.numbering?.isKnown === true) return { left: length, isDropped: true };
     const isInspected =

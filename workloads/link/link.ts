@@ -8,6 +8,7 @@ import { once } from "node:events";
 import { getErrorMessage } from "../../lib/errorMessage";
 import type { ReplicationLinkConfig } from "../../api/wire/link";
 import { BinlogStreamError } from "../backup/archiver/events";
+import type { LateWriteObserver } from "../migration/state";
 import { ExternalBinlogFeed } from "./externalFeed";
 import { ExternalCommitTracker } from "./externalCommits";
 import { SERVER_LOST_ERRNO, framePackets, buildErrorPacket } from "./packets";
@@ -15,6 +16,7 @@ import { LinkQueryHandler } from "./agentQueries";
 import { acceptReplicaConnection } from "./receiver";
 import { BinlogSender } from "./sender";
 import { ClusterBinlogFeed } from "./clusterFeed";
+import { createLateWriteObserver } from "./sourceWatch";
 
 /** One less than the ID with which the source's log is read (source.ts). No member uses either ID. */
 const SERVER_ID = 4_294_967_294;
@@ -33,6 +35,8 @@ interface Link {
   /** Set if the source is another Porpoise cluster. */
   readonly feed: ClusterBinlogFeed | undefined;
   readonly log: ExternalCommitTracker;
+  /** Set if the source is an external server. */
+  readonly observeLateWrites: LateWriteObserver | undefined;
   /** Connections that have not logged in yet, oldest first. */
   readonly unauthenticated: Set<Socket>;
 }
@@ -47,6 +51,7 @@ export async function runReplicationLink(
     uuid: randomUUID(),
     feed,
     log: new ExternalCommitTracker(),
+    observeLateWrites: "outside" in config ? createLateWriteObserver(config, { signal, log }) : undefined,
     unauthenticated: new Set<Socket>(),
   };
   const sockets = new Set<Socket>();
@@ -83,11 +88,11 @@ function limitUnauthenticated(sockets: Set<Socket>, newest: Socket): void {
 async function serve(
   socket: Socket,
   config: ReplicationLinkConfig,
-  { uuid, feed, log, unauthenticated }: Link,
+  { uuid, feed, log, observeLateWrites, unauthenticated }: Link,
 ): Promise<void> {
   const disconnected = new AbortController();
   socket.on("close", () => disconnected.abort(new Error("the replica disconnected")));
-  const questions = new LinkQueryHandler(config, feed, log);
+  const questions = new LinkQueryHandler(config, feed, log, observeLateWrites);
   const server = { uuid, id: SERVER_ID, seconds: 0, ask: (text: string) => questions.answer(text) };
   const request = await acceptReplicaConnection(socket, config.own, server, () =>
     unauthenticated.delete(socket),

@@ -12,7 +12,7 @@ import {
   readQueryDatabase,
 } from "../../api/mysql/events";
 import type { MigratedChangeMarker, MigrationDestination } from "../../api/wire/externalServer";
-import { rewriteDefiner } from "../migration/definer";
+import { hasDefiner, rewriteDefiner } from "../migration/definer";
 import { buildQueryEvent, readEventHeaderFields, replaceEventTail } from "./events";
 import { ExcludedXaFilter } from "./excludedXa";
 import { decideStatement, isMigratedObject } from "./statementScope";
@@ -35,6 +35,8 @@ export interface UnsupportedEvent {
 }
 
 export class MigrationEventFilter {
+  /** Called for each change to migrated data. */
+  onChange: ((object: string | undefined) => void) | undefined;
   private readonly xa = new ExcludedXaFilter();
   private changeCount = 0;
   private changedObject: string | undefined;
@@ -101,6 +103,7 @@ export class MigrationEventFilter {
     this.changeCount += 1;
     this.changedObject = object;
     this.transaction.hasChanges = true;
+    this.onChange?.(object);
   }
 
   private filterStatement(event: Buffer): readonly Buffer[] {
@@ -121,9 +124,15 @@ export class MigrationEventFilter {
         }),
       ];
     }
-    this.noteChange(decision.object);
+    // MySQL 5.7 logs this statement when a client that had a temporary table disconnects.
+    if (!sql.startsWith("DROP /*!40005 TEMPORARY */")) this.noteChange(decision.object);
     const text = rewriteDefiner(Buffer.from(decision.sql, "latin1"), this.destination);
-    return [replaceSystemTimeZone(replaceEventTail(event, offset, text), this.systemTimeZone)];
+    const rewritten = replaceEventTail(
+      hasDefiner(text) ? allowEngineSubstitution(event) : event,
+      offset,
+      text,
+    );
+    return [replaceSystemTimeZone(rewritten, this.systemTimeZone)];
   }
 
   private filterTransactionControl(event: Buffer, sql: string): readonly Buffer[] {
@@ -150,6 +159,20 @@ export class MigrationEventFilter {
     const statements = this.transaction.hasBegun ? ["DO 0"] : ["BEGIN", "COMMIT"];
     return statements.map((sql) => buildQueryEvent(readEventHeaderFields(event), sql));
   }
+}
+
+/** The status variables start with the session's flags, which take five bytes, and then the code of sql_mode. */
+const SQL_MODE_VARIABLE = { offset: EVENT_HEADER_BYTES + 13 + 5, code: 1 };
+/** The bits of NO_ENGINE_SUBSTITUTION and TRADITIONAL. */
+const NO_SUBSTITUTION_MODES = (1n << 30n) | (1n << 27n);
+
+/** A stored program keeps the event's sql_mode, so it loses the same modes as a copied one (migration/schema.ts). */
+function allowEngineSubstitution(event: Buffer): Buffer {
+  const { offset, code } = SQL_MODE_VARIABLE;
+  if (event[offset - 5] !== 0 || event[offset] !== code) return event;
+  const changed = Buffer.from(event);
+  changed.writeBigUInt64LE(event.readBigUInt64LE(offset + 1) & ~NO_SUBSTITUTION_MODES, offset + 1);
+  return changed;
 }
 
 /**

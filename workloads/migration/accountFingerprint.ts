@@ -1,18 +1,13 @@
 /** Summarises a source account, so that the cutover check can tell whether it has changed since the copy. Pure. */
 import { createHash, pbkdf2Sync } from "node:crypto";
 import type { AccountFingerprint } from "../../api/wire/externalServer";
-
-type TextRow = Readonly<Record<string, string>>;
-
-interface SourceAccount {
-  readonly name: string;
-  readonly row?: TextRow;
-  readonly rights: readonly TextRow[];
-  readonly roles: readonly string[];
-}
+import { buildAccountOptions } from "./accountOptions";
+import type { ExternalAccount } from "./sourceAccounts";
 
 /** As many as caching_sha2_password uses, so that the fingerprint is no shortcut to guessing the password. */
 const HASH_ROUNDS = 5_000;
+
+const digest = (parts: string[]): string => createHash("sha256").update(parts.sort().join()).digest("hex").slice(0, 16);
 
 /** Returns undefined for an account that does not exist. */
 export function computeAccountFingerprint({
@@ -20,15 +15,27 @@ export function computeAccountFingerprint({
   row,
   rights,
   roles,
-}: SourceAccount): AccountFingerprint | undefined {
+  defaultRoles = [],
+  adminRoles = [],
+}: ExternalAccount): AccountFingerprint | undefined {
   if (!row) return undefined;
   const privileges = [
-    ...rights.map(({ what, db, name: object, field }) => JSON.stringify([what, db, object, field])),
+    // Accounts that an earlier release copied are compared with this digest too, so its input cannot grow.
+    ...rights
+      .filter(({ what, kind }) => kind === undefined || what === "EXECUTE")
+      .map(({ what, db, name: object, field }) => JSON.stringify([what, db, object, field])),
     ...roles,
   ];
   return {
     password: pbkdf2Sync(`${row["plugin"]}:${row["hash"]}`, name, HASH_ROUNDS, 4, "sha256").toString("hex"),
-    privileges: createHash("sha256").update(privileges.sort().join()).digest("hex").slice(0, 16),
+    privileges: digest(privileges),
+    options: digest([
+      buildAccountOptions({ ...row, account_locked: "N" }),
+      `expired ${row["password_expired"]}`,
+      ...new Set(rights.filter(({ grantable }) => grantable === "YES").map(({ db, name: object }) => `grant ${db}.${object}`)),
+      ...defaultRoles.map((role) => `default ${role}`),
+      ...adminRoles.map((role) => `admin ${role}`),
+    ]),
     isLocked: row["account_locked"] === "Y",
   };
 }

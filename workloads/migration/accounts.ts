@@ -8,31 +8,31 @@ import { escape, escapeId } from "mysql2";
 import { isExcludedObject } from "../../api/kinds/migrationExclusions";
 import { isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
 import { matchesLikePattern } from "../../api/mysql/like";
-import { ROOT_PRIVILEGES } from "../../api/mysql/initialData";
+import { ROOT_DYNAMIC_PRIVILEGES, ROOT_PRIVILEGES } from "../../api/mysql/initialData";
 import { hashMysqlPassword } from "../../api/mysql/passwordHash";
 import {
   ACCOUNT_FINGERPRINT_ATTRIBUTE,
   type MigrationDestination,
   type ExternalServerConfig,
 } from "../../api/wire/externalServer";
+import { isJsonObject } from "../../lib/isJsonObject";
 import { computeAccountFingerprint } from "./accountFingerprint";
+import {
+  buildAccountOptions,
+  isAccountLocked,
+  needsClientCertificate,
+  readUserAttributes,
+} from "./accountOptions";
 import { isMigratedDatabase } from "./databaseFilter";
 import type { ExternalServerSession } from "./server";
+import {
+  formatAccountName,
+  readAccount,
+  splitAccountName,
+  type ExternalAccount,
+  type TextRow,
+} from "./sourceAccounts";
 import { ignoreDeniedTable } from "./trial/dialect";
-
-type TextRow = Readonly<Record<string, string>>;
-
-export interface ExternalAccount {
-  /** The name from the spec, such as `api@%`. */
-  readonly name: string;
-  /** The row in mysql.user. Absent if the account does not exist. */
-  readonly row?: TextRow;
-  /** One row per privilege, with `db`, `name`, `field` and `kind` depending on its scope. */
-  readonly rights: readonly TextRow[];
-  readonly roles: readonly string[];
-  /** The password from the Secret, if there is one. */
-  readonly password?: string;
-}
 
 export interface AccountMigrationPlan {
   readonly obstacles: readonly string[];
@@ -44,13 +44,8 @@ export interface AccountMigrationPlan {
    * definers.
    */
   readonly made: readonly string[];
-  /** The GRANT statements. They run afterwards, because a privilege on an object requires the object. */
+  /** GRANT and other statements. They run afterwards, because a privilege on an object requires the object. */
   readonly granted: readonly string[];
-}
-
-function splitAccountName(name: string): { readonly user: string; readonly host: string } {
-  const at = name.lastIndexOf("@");
-  return { user: name.slice(0, at), host: name.slice(at + 1) };
 }
 
 interface AccountSource {
@@ -66,7 +61,9 @@ export async function readAccountMigrationPlan(
   for (const name of destination.users ?? [])
     found.push({ ...(await readAccount(server, name)), password: await readPassword(outside, name) });
   const plan = planAccountMigration(found, destination);
-  return { ...plan, notes: [...plan.notes, ...(await describeOmittedAccounts(server, destination))] };
+  const universal = found.length === 0 ? [] : await describeUniversalPrivileges(server, destination);
+  const omitted = await describeOmittedAccounts(server, destination);
+  return { ...plan, notes: [...plan.notes, ...universal, ...omitted] };
 }
 
 async function readPassword({ account }: ExternalServerConfig, name: string): Promise<string | undefined> {
@@ -82,55 +79,54 @@ async function describeOmittedAccounts(
 ): Promise<string[]> {
   const rows = await server
     .queryTextRows(
-      "SELECT user name, host host, CURRENT_USER() own FROM mysql.user WHERE user NOT IN ('', 'mariadb.sys', 'PUBLIC') ORDER BY 1, 2",
+      "SELECT user user, host host, CURRENT_USER() own FROM mysql.user WHERE user NOT IN ('', 'mariadb.sys', 'PUBLIC') ORDER BY 1, 2",
     )
     .catch(ignoreDeniedTable);
   const omitted = rows
-    .filter(({ name = "" }) => !isReservedAccount(name))
-    .map(({ name, host }) => `${name}@${host}`)
+    .filter(({ user = "" }) => !isReservedAccount(user))
+    .map(formatAccountName)
     .filter((account) => account !== rows[0]?.["own"] && !users.includes(account));
   if (omitted.length === 0) return [];
   const more =
     omitted.length > MAX_LISTED_ACCOUNTS ? ` and ${omitted.length - MAX_LISTED_ACCOUNTS} more` : "";
+  const migratedUsers = new Set(users.map((name) => splitAccountName(name).user));
   return [
     `These accounts of the source are not migrated: ${omitted.slice(0, MAX_LISTED_ACCOUNTS).join(", ")}${more}. List those that you need in users before the copy, or declare them as MySQLUsers.`,
+    ...omitted
+      .filter((name) => migratedUsers.has(splitAccountName(name).user))
+      .map(
+        (name) =>
+          `Account ${name} is not migrated, so its clients may log in to a migrated account with the same user name, and get that account's privileges. List it in users to prevent this.`,
+      ),
   ];
 }
 
-export async function readAccount(server: ExternalServerSession, name: string): Promise<ExternalAccount> {
-  const { user, host } = splitAccountName(name);
-  const is = `user = ${escape(user)} AND host = ${escape(host)}`;
-  const to = `grantee = ${escape(`'${user}'@'${host}'`)}`;
-  const [row] = await server.queryTextRows(
-    `SELECT u.*, HEX(authentication_string) hash, ssl_type tls FROM mysql.user u WHERE ${is}`,
-  );
-  const rights: TextRow[] = [];
-  for (const statement of [
-    `SELECT privilege_type what FROM information_schema.user_privileges WHERE ${to}`,
-    `SELECT privilege_type what, table_schema db FROM information_schema.schema_privileges WHERE ${to}`,
-    `SELECT privilege_type what, table_schema db, table_name name FROM information_schema.table_privileges WHERE ${to}`,
-    `SELECT privilege_type what, table_schema db, table_name name, column_name field FROM information_schema.column_privileges WHERE ${to}`,
-    `SELECT 'EXECUTE' what, db db, routine_name name, routine_type kind FROM mysql.procs_priv WHERE ${is} AND FIND_IN_SET('Execute', proc_priv)`,
-  ])
-    rights.push(...(await server.queryTextRows(statement)));
-  return { name, row, rights, roles: await readRoles(server, { user, host }) };
-}
-
-async function readRoles(
+/** A database privilege of the empty user name, or any privilege of MariaDB's role PUBLIC, applies to everybody. */
+async function describeUniversalPrivileges(
   server: ExternalServerSession,
-  { user, host }: ReturnType<typeof splitAccountName>,
+  destination: MigrationDestination,
 ): Promise<string[]> {
-  if (server.version.startsWith("5.")) return [];
-  const statement = server.isMariadb
-    ? `SELECT CONCAT(role, '@') role FROM mysql.roles_mapping WHERE user = ${escape(user)} AND host = ${escape(host)}`
-    : `SELECT CONCAT(from_user, '@', from_host) role FROM mysql.role_edges WHERE to_user = ${escape(user)} AND to_host = ${escape(host)}`;
-  return (await server.queryTextRows(statement)).map(({ role = "" }) => role);
+  const anonymous = await server.queryTextRows(
+    "SELECT 'privileges' what, db db FROM mysql.db WHERE user = ''",
+  );
+  const { rights = [], roles = [] } = server.isMariadb ? await readAccount(server, "PUBLIC@%") : {};
+  const scopes = [...anonymous, ...rights]
+    .filter((right) => right["what"] !== "USAGE" && isOnMigratedObject(right, destination))
+    .map(({ db = "*", name = "*" }) => `privileges on ${db}.${name}`);
+  const all = [...new Set(scopes), ...roles.map((role) => `role ${role}`)];
+  return all.length === 0
+    ? []
+    : [
+        `The source gives every account ${all.join(", ")}, which the cluster does not. Grant them to the accounts that need them.`,
+      ];
 }
 
 /** The plugin whose hashes every supported series accepts. */
 const PLUGIN = "caching_sha2_password";
 /** The privileges that a cluster's administrator may grant. Others, such as SUPER, would bypass fencing. */
-const GRANTABLE_PRIVILEGES: ReadonlySet<string> = new Set(ROOT_PRIVILEGES.split(", "));
+const GRANTABLE_PRIVILEGES: ReadonlySet<string> = new Set(
+  `USAGE, ${ROOT_PRIVILEGES}, ${ROOT_DYNAMIC_PRIVILEGES}`.split(", "),
+);
 
 export function planAccountMigration(
   found: readonly ExternalAccount[],
@@ -140,41 +136,92 @@ export function planAccountMigration(
   const usable = found.filter((one) => findBlocker(one, destination) === undefined);
   const names = usable.map(({ name }) => name);
   return {
-    obstacles: found.flatMap((one) => findBlocker(one, destination) ?? findMissingPassword(one) ?? []),
-    notes: usable.flatMap((one) => [
-      ...describeChangedPassword(one),
-      ...describeDroppedPrivileges(one, destination),
-    ]),
+    obstacles: found.flatMap(
+      (one) =>
+        findBlocker(one, destination) ?? [
+          ...describeMissingPassword(one),
+          ...describeMissingRoles(one, destination),
+        ],
+    ),
+    notes: [
+      ...usable.flatMap(describeChangedPassword),
+      ...groupAccountNotes(usable, (one) => [
+        ...describeChangedLogin(one),
+        ...describeLosses(one, destination),
+      ]),
+    ],
     names,
     made: usable.map(buildCreateUser),
-    granted: usable.flatMap((one) => buildGrants(one, destination)),
+    granted: usable.flatMap((one) => [...buildGrants(one, destination), ...buildPasswordAge(one)]),
   };
 }
 
-const isLocked = ({ row }: ExternalAccount): boolean => row?.["account_locked"] === "Y";
+/** `describe` returns sentences without their subject. Accounts with the same sentence share one note. */
+function groupAccountNotes(
+  accounts: readonly ExternalAccount[],
+  describe: (account: ExternalAccount) => string[],
+): string[] {
+  const namesByNote = new Map<string, string[]>();
+  for (const account of accounts)
+    for (const note of describe(account))
+      namesByNote.set(note, [...(namesByNote.get(note) ?? []), account.name]);
+  return [...namesByNote].map(
+    ([note, names]) =>
+      `${names.length === 1 ? "Account" : "Each of the accounts"} ${names.join(", ")} ${note}.`,
+  );
+}
+
+/** Keys of mysql.user.User_attributes. */
+const UNSUPPORTED_RESTRICTIONS = {
+  Restrictions: "partial revokes",
+  multi_factor_authentication: "multifactor authentication",
+};
+const COPIED_ATTRIBUTES = ["metadata", "Password_locking"];
 
 function findBlocker(account: ExternalAccount, { owner }: MigrationDestination): string | undefined {
   const { name, row } = account;
   const { user } = splitAccountName(name);
-  if (isReservedAccount(user) || user === owner)
+  if (user === owner)
+    return `The account name ${name} is reserved for the cluster's application account, which gets all privileges on the migrated databases: remove it from the accounts to migrate. To keep its password, put the password into the Secret <cluster>-app (docs/migration.md).`;
+  if (isReservedAccount(user))
     return `The account name ${name} is reserved in this cluster: remove it from the accounts to migrate.`;
   if (row === undefined)
     return `The source has no account ${name}: correct the name or remove it from the accounts to migrate.`;
-  if (row["User_attributes"]?.includes("Restrictions") === true)
-    return `Account ${name} has partial revokes and would gain privileges in this cluster: remove it from the accounts to migrate and create a MySQLUser instead.`;
+  const attributes = readUserAttributes(row);
+  const restriction = Object.entries(UNSUPPORTED_RESTRICTIONS).find(([key]) => key in attributes)?.[1];
+  if (restriction !== undefined)
+    return `Account ${name} has ${restriction} and would gain access in this cluster: remove it from the accounts to migrate and create a MySQLUser instead.`;
   // The hash becomes part of a statement, and the source can answer HEX() with any text.
   if (!/^([0-9a-f]{2})*$/i.test(row["hash"] ?? ""))
     return `The source returned a password hash for ${name} that is not hexadecimal: remove the account from the accounts to migrate and create a MySQLUser instead.`;
   return undefined;
 }
 
-function findMissingPassword(account: ExternalAccount): string | undefined {
+function describeMissingPassword(account: ExternalAccount): string[] {
   const { name, row = {}, password } = account;
   const { user } = splitAccountName(name);
   const isKnown = row["plugin"] === PLUGIN && row["hash"] !== "";
-  return isKnown || password !== undefined || isLocked(account)
-    ? undefined
-    : `The password of ${name} cannot be copied (plugin ${row["plugin"] ?? "unknown"}). Add it to the Secret as password-${user}.`;
+  return isKnown || password !== undefined || isAccountLocked(row)
+    ? []
+    : [
+        `The password of ${name} cannot be copied (plugin ${row["plugin"] ?? "unknown"}). Add it to the Secret as password-${user}.`,
+      ];
+}
+
+function describeMissingRoles(
+  { name, rights, roles }: ExternalAccount,
+  destination: MigrationDestination,
+): string[] {
+  const hasPrivileges =
+    roles.some((role) => destination.users?.includes(role)) ||
+    rights.some(
+      (right) => right["what"] !== "USAGE" && isGrantable(right) && isOnMigratedObject(right, destination),
+    );
+  return hasPrivileges || roles.length === 0
+    ? []
+    : [
+        `Account ${name} would have no privileges, because they all come from roles that are not migrated. List ${roles.join(", ")} in users, or grant the privileges directly to the account on the source.`,
+      ];
 }
 
 function hasOtherPassword({ row = {}, password }: ExternalAccount): boolean {
@@ -191,7 +238,26 @@ const describeChangedPassword = (account: ExternalAccount): string[] =>
       ]
     : [];
 
-export const quoteAccount = (name: string): string =>
+function describeChangedLogin({ name, row = {}, password }: ExternalAccount): string[] {
+  if (isAccountLocked(row)) return [];
+  const changes: readonly (readonly [holds: boolean, note: string])[] = [
+    [
+      password !== undefined,
+      `logs in with the password in the Secret and the plugin ${PLUGIN}, instead of its ${row["plugin"]} credentials. Check that its clients have that password and support that plugin`,
+    ],
+    [
+      needsClientCertificate(row),
+      "keeps its REQUIRE clause, which needs a client certificate from a CA that the cluster trusts. Issue one (docs/certificates.md), or change the clause with ALTER USER after the cutover",
+    ],
+    [
+      /^(127\.|::1$|[^:]*[a-z][^:]*$)/i.test(splitAccountName(name).host),
+      "is limited to a host name or to local connections, but the cluster knows its clients only by their IP addresses. Change the host with RENAME USER after the cutover",
+    ],
+  ];
+  return changes.flatMap(([holds, note]) => (holds ? [note] : []));
+}
+
+const quoteAccount = (name: string): string =>
   Object.values(splitAccountName(name))
     .map((part) => escape(part))
     .join("@");
@@ -200,16 +266,34 @@ function buildCreateUser(account: ExternalAccount): string {
   const { name, row = {}, password } = account;
   const copied = row["plugin"] === PLUGIN && row["hash"] ? `AS 0x${row["hash"]}` : "BY RANDOM PASSWORD";
   const hash = password === undefined ? copied : `AS ${escape(hashMysqlPassword(password))}`;
-  // Only TLS is required, because the account's client certificate comes from a CA that this cluster does not
-  // trust.
-  const tls = (row["tls"] ?? "") === "" ? "" : " REQUIRE SSL";
-  const limit = ` WITH MAX_USER_CONNECTIONS ${Math.max(0, Number(row["max_user_connections"]) || 0)}`;
-  const attribute = JSON.stringify({ [ACCOUNT_FINGERPRINT_ATTRIBUTE]: computeAccountFingerprint(account) });
-  return `CREATE USER ${quoteAccount(name)} IDENTIFIED WITH ${PLUGIN} ${hash}${tls}${limit}${isLocked(account) ? " ACCOUNT LOCK" : ""} ATTRIBUTE '${attribute}'`;
+  const { metadata } = readUserAttributes(row);
+  // The agents use attributes with this prefix to mark what they manage.
+  const copiedMetadata = Object.entries(isJsonObject(metadata) ? metadata : {}).filter(
+    ([key]) => !key.startsWith("porpoise"),
+  );
+  const attribute = JSON.stringify({
+    ...Object.fromEntries(copiedMetadata),
+    [ACCOUNT_FINGERPRINT_ATTRIBUTE]: computeAccountFingerprint(account),
+  });
+  return `CREATE USER ${quoteAccount(name)} IDENTIFIED WITH ${PLUGIN} ${hash} ${buildAccountOptions(row)} ATTRIBUTE ${escape(attribute)}`;
 }
 
-const isGrantable = ({ what = "", db }: TextRow): boolean =>
-  GRANTABLE_PRIVILEGES.has(what) && (db === undefined || !coversSystemDatabase(db));
+/** Without its age, a password that has outlived its lifetime would be valid again. No statement sets the age. */
+function buildPasswordAge({ name, row = {} }: ExternalAccount): string[] {
+  const { user, host } = splitAccountName(name);
+  const changedAt = Number(row["changedAt"]);
+  const update = `UPDATE mysql.user SET password_last_changed = FROM_UNIXTIME(${changedAt}) WHERE user = ${escape(user)} AND host = ${escape(host)}`;
+  return [
+    ...(row["password_expired"] === "Y" ? [`ALTER USER ${quoteAccount(name)} PASSWORD EXPIRE`] : []),
+    ...(changedAt > 0 ? [update] : []),
+  ];
+}
+
+/** MariaDB has renamed this privilege. */
+const translatePrivilege = (what = ""): string => (what === "BINLOG MONITOR" ? "REPLICATION CLIENT" : what);
+
+const isGrantable = ({ what, db }: TextRow): boolean =>
+  GRANTABLE_PRIVILEGES.has(translatePrivilege(what)) && (db === undefined || !coversSystemDatabase(db));
 
 /** In a database-level privilege, `db` is a pattern. */
 const coversSystemDatabase = (db: string): boolean =>
@@ -228,23 +312,26 @@ function isOnMigratedObject({ db, name, kind }: TextRow, destination: MigrationD
 }
 
 function buildGrants(
-  { name: who, rights, roles }: ExternalAccount,
+  { name: who, rights, roles, defaultRoles = [], adminRoles = [] }: ExternalAccount,
   destination: MigrationDestination,
 ): string[] {
   const own = rights.filter(
     (privilege) => isGrantable(privilege) && isOnMigratedObject(privilege, destination),
   );
-  const grants = own.map(({ what = "", db, name, field, kind = "" }) => {
+  const grants = own.map(({ what, db, name, field, kind = "", grantable }) => {
     const scope = [db, name].map((part) => (part === undefined ? "*" : escapeId(part, true))).join(".");
     const column = field === undefined ? "" : ` (${escapeId(field, true)})`;
-    return `GRANT ${what}${column} ON ${/^(PROCEDURE|FUNCTION)$/.test(kind) ? `${kind} ` : ""}${scope} TO ${quoteAccount(who)}`;
+    return `GRANT ${translatePrivilege(what)}${column} ON ${/^(PROCEDURE|FUNCTION)$/.test(kind) ? `${kind} ` : ""}${scope} TO ${quoteAccount(who)}${grantable === "YES" ? " WITH GRANT OPTION" : ""}`;
   });
-  const taken = roles.filter((role) => destination.users?.includes(role)).map(quoteAccount);
-  if (taken.length === 0) return grants;
+  const taken = roles.filter((role) => destination.users?.includes(role));
+  const active = taken.filter((role) => defaultRoles.includes(role)).map(quoteAccount);
   return [
     ...grants,
-    `GRANT ${taken.join(", ")} TO ${quoteAccount(who)}`,
-    `SET DEFAULT ROLE ALL TO ${quoteAccount(who)}`,
+    ...taken.map(
+      (role) =>
+        `GRANT ${quoteAccount(role)} TO ${quoteAccount(who)}${adminRoles.includes(role) ? " WITH ADMIN OPTION" : ""}`,
+    ),
+    ...(active.length === 0 ? [] : [`SET DEFAULT ROLE ${active.join(", ")} TO ${quoteAccount(who)}`]),
   ];
 }
 
@@ -253,14 +340,22 @@ function describePrivilege({ what = "", db }: TextRow): string {
   return coversSystemDatabase(db) ? `its privileges on ${db}` : `${what} on ${db}`;
 }
 
-function describeDroppedPrivileges(
-  { name, rights, roles }: ExternalAccount,
+function describeLosses(
+  { row, rights, roles, extras = [] }: ExternalAccount,
   { users = [] }: MigrationDestination,
 ): string[] {
-  const refused = rights.filter((privilege) => privilege["what"] !== "USAGE" && !isGrantable(privilege));
-  const all = [
-    ...new Set(refused.map(describePrivilege)),
-    ...roles.filter((role) => !users.includes(role)).map((role) => `role ${role}`),
+  const refused = [...new Set(rights.filter((privilege) => !isGrantable(privilege)).map(describePrivilege))];
+  const attributes = Object.keys(readUserAttributes(row))
+    .filter((key) => !COPIED_ATTRIBUTES.includes(key))
+    .map((key) => (key === "additional_password" ? "its secondary password" : `the attribute ${key}`));
+  const losses: readonly (readonly [lost: readonly string[], remedy: string])[] = [
+    [[...refused, ...extras, ...attributes], "Change any client that depends on this before the cutover"],
+    [
+      roles.filter((role) => !users.includes(role)).map((role) => `role ${role}`),
+      "To keep a role, list it in users",
+    ],
   ];
-  return all.length === 0 ? [] : [`Account ${name} is migrated without ${all.join(", ")}.`];
+  return losses.flatMap(([lost, remedy]) =>
+    lost.length === 0 ? [] : [`is migrated without ${lost.join(", ")}. ${remedy}`],
+  );
 }

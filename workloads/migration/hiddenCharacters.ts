@@ -3,8 +3,8 @@
  * the same in default values. This module recovers the members where it can, without writing to the source.
  */
 import { escape, escapeId } from "mysql2";
-import type { DumpedColumn } from "../backup/dump/literals";
-import { ENUM_MEMBER_PATTERN, mayHaveLostCharacters } from "../backup/dump/table";
+import type { DumpedColumn } from "../../lib/sqlDump/literals";
+import { ENUM_MEMBER_PATTERN, mayHaveLostCharacters } from "../../lib/sqlDump/table";
 import { getMysqlErrno, type ExternalServerSession } from "./server";
 
 const FOUR_BYTE_CHARSET = /^(utf8mb4|utf16|utf32|gb18030)/;

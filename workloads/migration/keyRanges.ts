@@ -1,7 +1,7 @@
 /** Divides tables into ranges of their primary key. */
 import { escapeId } from "mysql2";
 import type { Connection, RowDataPacket } from "mysql2/promise";
-import type { DumpedColumn } from "../backup/dump/literals";
+import type { DumpedColumn } from "../../lib/sqlDump/literals";
 import { isExactNumberType, type CopiedTable } from "./rows";
 import { quoteQualifiedName } from "./schema";
 import type { ExternalServerSession } from "./server";

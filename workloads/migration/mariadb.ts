@@ -1,4 +1,4 @@
-/** Pure functions that translate MariaDB's GTIDs and table definitions for MySQL. */
+/** Pure functions that translate MariaDB's GTIDs, SQL modes and table definitions for MySQL. */
 import { parseGtidSet, formatUuid, type GtidSet } from "../../api/mysql/gtid";
 
 export interface MariadbGtid {
@@ -48,6 +48,13 @@ export function findMariadbResumePosition(known: GtidSet): readonly MariadbGtid[
 
 export const formatMariadbGtid = ({ domain, server, number }: MariadbGtid): string =>
   `${domain}-${server}-${number}`;
+
+/** By default, MariaDB truncates fractional seconds and MySQL rounds them. */
+export function translateMariadbSqlMode(sqlMode: string): string {
+  const modes: readonly string[] = sqlMode.match(/\w+/g) ?? [];
+  const others = modes.filter((mode) => mode !== "TIME_ROUND_FRACTIONAL");
+  return (others.length < modes.length ? others : [...modes, "TIME_TRUNCATE_FRACTIONAL"]).join(",");
+}
 
 const COLUMN = "^(  `(?:[^`]|``)+` ";
 /**

@@ -102,6 +102,28 @@ describe("migration cutover readiness", () => {
     ],
   ])("%s", (_, all, open) => expect(summariseExternalEndpoints(all).open ?? "no").toMatch(open));
 
+  const readOnly = { ...closed, closedTo: "clients", bypassers: ["root@%"] } as const;
+  const lateWrite = { server: "a", object: "shop.orders" };
+
+  test.each<[string, ExternalEndpointStatus, RegExp]>([
+    ["only other accounts can bypass read_only", readOnly, /^no$/],
+    ["a migrated account can bypass it", { ...readOnly, bypassers: ["api@%"] }, /^your consent.+: api@%\./],
+    ["migrated data has changed", { ...readOnly, lateWrite }, /^your consent, because shop.orders changed/],
+    ["a change would go unnoticed", { ...readOnly, watchProblem: "timeout" }, /^your consent.+\(timeout\)/],
+    ["super_read_only is set", { ...closed, bypassers: ["api@%"], lateWrite }, /^no$/],
+  ])("decides whether consent is needed when %s", (_, endpoint, open) => {
+    const users = ["api@%"];
+    expect(summariseExternalEndpoints([endpoint], { users }).open ?? "no").toMatch(open);
+    expect(summariseExternalEndpoints([endpoint], { users, acceptSourceWrites: true }).open).toBeUndefined();
+  });
+
+  test("consent does not replace read_only", () => {
+    const { open } = summariseExternalEndpoints([{ ...closed, closedTo: "nobody" }], {
+      acceptSourceWrites: true,
+    });
+    expect(open).toContain("to become read-only");
+  });
+
   test("read_only alone lets administrators write", () => {
     expect(summariseExternalEndpoints([{ ...closed, closedTo: "clients" }, replica]).isSealed).toBe(false);
   });
@@ -116,6 +138,8 @@ test.each([
     "ALTER ALGORITHM=MERGE DEFINER=`r`@`h` SQL SECURITY DEFINER VIEW",
     "ALTER ALGORITHM=MERGE DEFINER=`app`@`%` SQL SECURITY DEFINER VIEW",
   ],
+  ['CREATE DEFINER="root"@"%" FUNCTION "f"()', 'CREATE DEFINER=`app`@`%` FUNCTION "f"()'],
+  ["CREATE DEFINER=`role` TRIGGER t", "CREATE DEFINER=`app`@`%` TRIGGER t"],
   ["CREATE DEFINER=`api`@`%` EVENT e", "CREATE DEFINER=`api`@`%` EVENT e"],
   [
     "CREATE TABLE t (a INT COMMENT 'CREATE DEFINER=`x`@`y`')",

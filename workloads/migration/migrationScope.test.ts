@@ -1,7 +1,8 @@
 /** Tests which accounts and statements are migrated, and the remedies given for managed services. */
 import { expect, test } from "vitest";
-import { planAccountMigration, type ExternalAccount } from "./accounts";
+import { planAccountMigration } from "./accounts";
 import { evaluateMigrationSource } from "./preflight";
+import type { ExternalAccount } from "./sourceAccounts";
 
 const DESTINATION = { series: "9.7", lowerCaseTableNames: "0", owner: "app", users: ["api@%", "reader@%"] };
 const API: ExternalAccount = {
@@ -18,32 +19,36 @@ test.each<[Partial<ExternalAccount>, string]>([
   [{ row: undefined }, "The source has no account api@%"],
   [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "to the Secret as password-api"],
   [{ row: { ...API.row, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
+  [{ row: { ...API.row, User_attributes: '{"multi_factor_authentication": []}' } }, "multifactor"],
+  [{ rights: [{ what: "USAGE" }], roles: ["cloudsqlsuperuser@%"] }, "List cloudsqlsuperuser@% in users"],
 ])("blocks the migration of an account with %j", (more, says) => {
   expect(planAccountMigration([{ ...API, ...more }], DESTINATION).obstacles.join()).toContain(says);
 });
 
 test("does not migrate privileges that bypass fencing or write to system databases", () => {
   const rights: ExternalAccount["rights"] = [
-    ...["USAGE", "SUPER", "CONNECTION_ADMIN", "PROCESS"].map((what) => ({ what })),
+    ...["SUPER", "CONNECTION_ADMIN", "PROCESS"].map((what) => ({ what })),
     ...["mysql", "my%", "porpoise", "sh`op"].map((db) => ({ what: "UPDATE", db })),
   ];
   const { granted, notes } = planAccountMigration(
-    [{ ...API, rights, roles: ["reader@%", "dba@%"] }],
+    [{ ...API, rights, roles: ["reader@%", "dba@%"], defaultRoles: ["reader@%", "dba@%"] }],
     DESTINATION,
   );
   expect(granted).toEqual([
     "GRANT PROCESS ON *.* TO 'api'@'%'",
     "GRANT UPDATE ON `sh``op`.* TO 'api'@'%'",
     "GRANT 'reader'@'%' TO 'api'@'%'",
-    "SET DEFAULT ROLE ALL TO 'api'@'%'",
+    "SET DEFAULT ROLE 'reader'@'%' TO 'api'@'%'",
   ]);
-  expect(notes.join()).toMatch(/without SUPER, CONNECTION_ADMIN, its privileges on mysql, .+, role dba@%\.$/);
+  expect(notes.join()).toMatch(
+    /without SUPER, CONNECTION_ADMIN, its privileges on mysql, .+ without role dba@%\./,
+  );
 });
 
 test("names only the privilege that is dropped from MariaDB's ALL PRIVILEGES on a database", () => {
   const rights = ["SELECT", "DELETE HISTORY"].map((what) => ({ what, db: "web" }));
   expect(planAccountMigration([{ ...API, rights }], DESTINATION).notes).toEqual([
-    "Account api@% is migrated without DELETE HISTORY on web.",
+    "Account api@% is migrated without DELETE HISTORY on web. Change any client that depends on this before the cutover.",
   ]);
 });
 
@@ -61,9 +66,20 @@ test("warns if the password in the Secret does not match the source's hash", () 
   const notesFor = (password: string) =>
     planAccountMigration([{ ...API, row: { plugin: "mysql_native_password", hash }, password }], DESTINATION)
       .notes;
-  expect(notesFor("password")).toEqual([]);
+  expect(notesFor("password").join()).not.toContain("is not the password");
   expect(notesFor("Password").join()).toContain("password-api in the Secret is not the password");
 });
+
+test.each<Record<string, string>>([{ plugin: "mysql_no_login" }, { max_user_connections: "-1" }])(
+  "locks an account that cannot log in because of %j",
+  (columns) => {
+    const { obstacles, made } = planAccountMigration(
+      [{ ...API, row: { ...API.row, ...columns } }],
+      DESTINATION,
+    );
+    expect([obstacles, made]).toEqual([[], [expect.stringContaining(" ACCOUNT LOCK ")]]);
+  },
+);
 
 const UNSUITABLE_VARIABLES = { version: "8.0.33", log_bin: "OFF", binlog_format: "MIXED" };
 const facts = (variables: object) => ({

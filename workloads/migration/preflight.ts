@@ -5,12 +5,14 @@ import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { TRANSLATED_MARIADB_COLLATIONS } from "../../api/mysql/mariadbCollations";
 import { describeIncompatibleObjects, buildHashFunctionCheck } from "../../api/mysql/removedFeatures";
 import { compareSeries } from "../../api/mysql/versions";
-import type { MigrationDestination, MigrationJobConfig } from "../../api/wire/externalServer";
+import { describeReadOnlyBypassers, formatAccountList, type MigrationDestination, type MigrationJobConfig } from "../../api/wire/externalServer";
 import { formatCount } from "../../lib/formatCount";
 import { isMigratedDatabase } from "./databaseFilter";
 import { PROVIDER_DETECTION_VARIABLES, detectManagedProvider } from "./providers";
 import { isMariadbVersion, type ExternalServerSession } from "./server";
 import { compareSettings, readSourceSettings } from "./settings";
+import { listReadOnlyBypassers } from "./sourceAccounts";
+import { COMPARED_VARIABLES, compareVariables } from "./variables";
 
 export interface MigrationSourceFacts {
   readonly variables: Readonly<Record<string, string>>;
@@ -87,6 +89,7 @@ export async function checkMigrationSource(
   const { obstacles, notes } = evaluateMigrationSource(facts, destination);
   if (checkVersion(server.version, destination) !== undefined) return { obstacles, notes, isReadable: false };
   const settings = compareSettings(await readSourceSettings(server), destination);
+  const variables = compareVariables(await server.readVariables(COMPARED_VARIABLES), destination);
   const missing = listMissingPrivileges(facts);
   const isReadable = !missing.includes("SELECT");
   const isPartial = missing.some((privilege) => DEFINITION_PRIVILEGES.includes(privilege));
@@ -96,12 +99,23 @@ export async function checkMigrationSource(
       ...(isPartial
         ? ["The missing privileges hide part of the schema, so the next check may find more problems."]
         : []),
+      ...(config.isOnce === true ? [] : describeBypassers(await listReadOnlyBypassers(server), destination)),
       ...settings.notes,
+      ...variables.notes,
       ...notes,
     ],
-    config: settings.config,
+    config: { ...settings.config, ...variables.config },
     isReadable,
   };
+}
+
+function describeBypassers(accounts: readonly string[], { users = [] }: MigrationDestination): string[] {
+  const migrated = accounts.filter((name) => users.includes(name));
+  const consent = `Unless the source gets super_read_only, the cutover needs your consent (--accept-source-writes) as long as these migrated accounts have that privilege: ${formatAccountList(migrated)}.`;
+  return [
+    ...(accounts.length === 0 ? [] : [describeReadOnlyBypassers(accounts)]),
+    ...(migrated.length === 0 ? [] : [consent]),
+  ];
 }
 
 const isMigratedTable = (db: string, name: string, destination: MigrationDestination): boolean =>

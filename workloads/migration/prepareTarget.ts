@@ -7,6 +7,7 @@ import type { MigrationReport } from "../../api/wire/migrationReport";
 import { getErrorMessage } from "../../lib/errorMessage";
 import type { JobMysqld } from "../backup/physical/mysqld";
 import { readAccountMigrationPlan, type AccountMigrationPlan } from "./accounts";
+import { disableUnsafeEvents } from "./events";
 import { checkMigrationSource } from "./preflight";
 import {
   buildMigrationReport,
@@ -21,6 +22,7 @@ import { readSystemTimeZone } from "./settings";
 import { DefinitionSession, type SchemaObject } from "./trial/definitionSession";
 import { formatRejection, formatSchemaObject } from "./trial/describeFailure";
 import { runSchemaTrial } from "./trial/schemaTrial";
+import { isSwitchedOff } from "./variables";
 
 export interface PreparedSchema {
   /** The schema as it was read from the source. */
@@ -43,8 +45,12 @@ export async function prepareMigrationTarget(
     if (!basics.isReadable) return { report: buildMigrationReport(servers, [basics]) };
     const accounts = await readAccountMigrationPlan(source, config);
     const systemTimeZone = await readSystemTimeZone(source, destination);
+    const { event_scheduler: scheduler } = await source.readVariables(["event_scheduler"]);
     const schema = await readExternalSchema(source, destination);
-    const { objects, fixes } = fixSchema(schema, {
+    const { programs, notes } = disableUnsafeEvents(schema.programs, {
+      isSchedulerNew: isSwitchedOff(scheduler) && !isSwitchedOff(destination.options?.["event_scheduler"]),
+    });
+    const { objects, fixes } = fixSchema({ ...schema, programs }, {
       owner: destination.owner,
       users: accounts.names,
       isOld: source.isMysql57OrMariadb,
@@ -60,7 +66,8 @@ export async function prepareMigrationTarget(
     const report = buildMigrationReport(servers, [
       basics,
       accounts,
-      { ...setup.findings, fixes },
+      setup.findings,
+      { obstacles: [], notes, fixes },
       describeSchemaScope(schema, destination),
       describeTrialResult(trial, schema, destination.series),
     ]);

@@ -1,11 +1,15 @@
 /** Tests the parts of the preflight report that need no server. */
 import { describe, expect, test } from "vitest";
+import { BEHAVIOUR_VARIABLE_DEFAULTS } from "../../api/mysql/behaviourVariables";
 import { formatMigrationReportLine, parseMigrationReportLine } from "../../api/wire/migrationReport";
+import { disableUnsafeEvents } from "./events";
+import { describeProgramRisks } from "./programWarnings";
 import { buildMigrationReport, summariseMigrationReport } from "./report";
 import { fixSchema } from "./schemaFixes";
 import { compareSettings, type SourceSettings } from "./settings";
 import { listDefinitionWords } from "./trial/definitionWords";
 import { formatRejection } from "./trial/describeFailure";
+import { compareVariables } from "./variables";
 
 describe("time zone and sql_mode", () => {
   const instants = ["2027-01-15", "2027-07-15"].map((day) => Date.parse(day) / 1_000);
@@ -49,6 +53,81 @@ describe("time zone and sql_mode", () => {
   ])("%s", (_, source, cluster, config) => {
     expect(compareSettings({ ...UTC, ...source }, { sqlMode: "", ...cluster }).config).toEqual(config);
   });
+});
+
+describe("variables", () => {
+  const MYSQL_8 = {
+    default_collation_for_utf8mb4: "utf8mb4_0900_ai_ci",
+    information_schema_stats_expiry: "86400",
+  };
+  const compare = (source: Record<string, string>, options = {}) =>
+    compareVariables({ ...MYSQL_8, ...source }, { series: "9.7", options });
+
+  test("every variable that differs is reported", () => {
+    const names = Object.keys(BEHAVIOUR_VARIABLE_DEFAULTS);
+    expect(
+      names.filter(
+        (name) =>
+          !compare({ [name]: "7777777777" })
+            .notes.join()
+            .includes(name),
+      ),
+    ).toEqual([]);
+    expect(compare(BEHAVIOUR_VARIABLE_DEFAULTS)).toEqual({ notes: [], config: {} });
+  });
+
+  test.each<[Record<string, string>, object, object]>([
+    [{ max_allowed_packet: "4194304" }, {}, {}],
+    [
+      { group_concat_max_len: "1048576", local_infile: "ON" },
+      { group_concat_max_len: "1M", local_infile: "1" },
+      {},
+    ],
+    [{ wait_timeout: "28800" }, { wait_timeout: "60" }, { wait_timeout: "28800" }],
+    [
+      { character_set_server: "utf8", collation_server: "utf8_general_ci" },
+      { character_set_server: "utf8" },
+      {},
+    ],
+    [{ max_statement_time: "1.500000" }, {}, { max_execution_time: "1500" }],
+    [{ event_scheduler: "DISABLED" }, {}, { event_scheduler: "OFF" }],
+  ])("for the source %j and the options %j, recommends %j", (source, options, config) =>
+    expect(compare(source, options).config).toEqual(config),
+  );
+
+  test("the statements in init_connect do not appear in the report", () => {
+    expect(JSON.stringify(compare({ init_connect: "SET @key = 'hunter2'" }))).not.toContain("hunter2");
+  });
+});
+
+const buildProgram = (kind: "EVENT" | "PROCEDURE", text: string) =>
+  ({ kind, db: "d", name: "p", session: [], definition: Buffer.from(text) }) as const;
+
+test.each([
+  ["EVERY 1 DAY ON COMPLETION NOT PRESERVE", true, "DISABLE"],
+  ["EVERY 1 DAY ON COMPLETION PRESERVE", false, "ENABLE"],
+  ["AT '2037-01-01' ON COMPLETION NOT PRESERVE", false, "ENABLE"],
+  ["AT '2037-01-01' ON COMPLETION PRESERVE", false, "DISABLE"],
+])("an enabled event with %s (new scheduler: %s) is copied with %s", (schedule, isSchedulerNew, status) => {
+  const define = (word: string): string =>
+    `CREATE EVENT \`PRESERVE ENABLE\` ON SCHEDULE ${schedule} ${word} DO DO 'ü'`;
+  const { programs, notes } = disableUnsafeEvents([buildProgram("EVENT", define("ENABLE"))], {
+    isSchedulerNew,
+  });
+  expect(String(programs[0]?.definition)).toBe(define(status));
+  expect(notes).toHaveLength(Number(status === "DISABLE"));
+});
+
+test.each([
+  ["BEGIN SET x = sha1(1); END", "9.7", /calls MD5/],
+  ["BEGIN SET x = sha1(1); END", "8.4", /^$/],
+  ["BEGIN SET @@GLOBAL.x := 1; END", "8.4", /sets a global/],
+  ["BEGIN SELECT 1 INTO OUTFILE 'a'; END", "8.4", /uses files/],
+  ["BEGIN SELECT * FROM `mysql`.user; END", "8.4", /refers to the database mysql/],
+  ["BEGIN SET global = @@GLOBAL.x; SELECT 'MD5(', d.md5(1), mysql FROM t; END", "9.7", /^$/],
+])("the warning about %j on MySQL %s matches %s", (text, series, warning) => {
+  const schema = { programs: [buildProgram("PROCEDURE", text)], omittedDatabases: ["mysql"] };
+  expect(describeProgramRisks(schema, series).join()).toMatch(warning);
 });
 
 describe("automatic fixes", () => {

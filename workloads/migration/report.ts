@@ -6,9 +6,9 @@ import {
   type ExcludableObject,
 } from "../../api/kinds/migrationExclusions";
 import type { MigrationDestination } from "../../api/wire/externalServer";
-import type { MigrationReport } from "../../api/wire/migrationReport";
-import { formatCount } from "../../lib/formatCount";
+import { formatFindingCounts, type MigrationReport } from "../../api/wire/migrationReport";
 import type { MigrationPreflightResult } from "./preflight";
+import { describeProgramRisks } from "./programWarnings";
 import type { ExternalServerSchema } from "./schema";
 import { describeTrialFailure, formatSchemaObject, isLooseGrouping } from "./trial/describeFailure";
 import type { SchemaTrialResult } from "./trial/schemaTrial";
@@ -74,11 +74,12 @@ export function describeTrialResult(
 const offerExclusion = ({ kind }: ExcludableObject): string =>
   `Alternatively, list it in exclude.${EXCLUSION_FIELD[kind]}.`;
 
-/** Reports the objects that could not be read, and the consequences of the exclusions. */
+/** Reports the objects that could not be read, the consequences of the exclusions, and what the trial cannot detect. */
 export function describeSchemaScope(
-  { tables, programs, excluded = [], unreadable = [], packages = [] }: ExternalServerSchema,
+  schema: ExternalServerSchema,
   destination: MigrationDestination,
 ): MigrationFindings {
+  const { tables, programs, excluded = [], unreadable = [], packages = [], readOnlyDatabases = [] } = schema;
   const unmatched = listExclusions(destination.exclude).filter(
     ({ field, entry }) =>
       !excluded.some((object) => isExcludedObject(object, { ...destination, exclude: { [field]: [entry] } })),
@@ -120,6 +121,11 @@ export function describeSchemaScope(
           `The entry ${entry} in exclude.${field} matches nothing in the migrated databases. Check its spelling.`,
       ),
       ...mentions,
+      ...describeProgramRisks(schema, destination.series),
+      ...readOnlyDatabases.map(
+        (db) =>
+          `The database ${db} is read-only on the source, but not in the cluster. Run ALTER DATABASE with READ ONLY = 1 after the cutover.`,
+      ),
       ...tables
         .flatMap(({ uncertainColumns = [] }) => uncertainColumns)
         .map(
@@ -135,11 +141,9 @@ export function describeSchemaScope(
 const MAX_SUMMARY_BYTES = 2_500;
 
 /** Lists as many whole problems as fit into the cluster's status. */
-export function summariseMigrationReport({ source, problems, warnings }: MigrationReport): string {
-  const parts = [
-    `found ${formatCount(problems.length, "problem")} and ${formatCount(warnings.length, "warning")} on ${source}.`,
-  ];
-  for (const problem of problems)
+export function summariseMigrationReport(report: MigrationReport): string {
+  const parts = [formatFindingCounts(report)];
+  for (const problem of report.problems)
     if (Buffer.byteLength(JSON.stringify([...parts, problem])) <= MAX_SUMMARY_BYTES) parts.push(problem);
   return `${parts.join(" ")} For the full report, run kubectl porpoise preflight with this cluster's name.`;
 }

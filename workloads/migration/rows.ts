@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import { escapeId, type Connection as CallbackConnection, type RowDataPacket } from "mysql2";
 import type { Connection } from "mysql2/promise";
 import { getConnectionSocket } from "../backup/archiver/source";
-import { buildColumnLiteralExpression, type DumpedColumn } from "../backup/dump/literals";
+import { buildColumnLiteralExpression, type DumpedColumn } from "../../lib/sqlDump/literals";
 import {
   buildInsertSyntax,
   LOAD_DATA_SYNTAX,

@@ -10,12 +10,13 @@ import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { translateMariadbCollation, translateMariadbCollations } from "../../api/mysql/mariadbCollations";
 import type { MigrationDestination } from "../../api/wire/externalServer";
 import { getErrorMessage } from "../../lib/errorMessage";
-import type { DumpedColumn } from "../backup/dump/literals";
-import { stripServerSpecificClauses } from "../backup/dump/portable";
+import type { DumpedColumn } from "../../lib/sqlDump/literals";
+import { stripServerSpecificClauses } from "../../lib/sqlDump/portable";
 import { recoverHiddenCharacters } from "./hiddenCharacters";
-import { translateMariadbTableDefinition } from "./mariadb";
+import { translateMariadbSqlMode, translateMariadbTableDefinition } from "./mariadb";
 import { isMigratedDatabase } from "./databaseFilter";
 import { getMysqlErrno, type ExternalServerSession } from "./server";
+import type { SchemaObject } from "./trial/definitionSession";
 
 export interface QualifiedObjectName {
   readonly db: string;
@@ -35,6 +36,7 @@ export interface ExternalObjectDefinition extends ExcludableObject {
   /** Assignments for the session variables with which the object was created. */
   readonly session: readonly string[];
   readonly definition: Buffer;
+  readonly databaseCollation?: SchemaObject["databaseCollation"];
 }
 
 export interface ExternalServerSchema {
@@ -49,6 +51,9 @@ export interface ExternalServerSchema {
   readonly unreadable?: readonly (ExcludableObject & { readonly why: string })[];
   /** MariaDB's stored packages, which count as procedures for exclusions. */
   readonly packages?: readonly ExcludableObject[];
+  /** The databases that are not migrated, apart from information_schema. */
+  readonly omittedDatabases?: readonly string[];
+  readonly readOnlyDatabases?: readonly string[];
 }
 
 export const quoteQualifiedName = ({ db, name }: QualifiedObjectName): string =>
@@ -72,6 +77,12 @@ const PROGRAMS = [
   `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, event_object_table parent FROM information_schema.triggers ORDER BY 2, action_order, 3`,
   `SELECT 'EVENT' kind, event_schema db, event_name name FROM information_schema.events ORDER BY 2, 3`,
 ];
+const ALL_DATABASES =
+  "SELECT schema_name name FROM information_schema.schemata WHERE schema_name <> 'information_schema'";
+const READ_ONLY_DATABASES =
+  "SELECT schema_name db FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'";
+/** MariaDB and MySQL before 8.0.22 have neither read-only databases nor that table. */
+const UNKNOWN_TABLE = 1109;
 const PACKAGES = `SELECT 'PROCEDURE' kind, routine_schema db, routine_name name FROM information_schema.routines WHERE routine_type = 'PACKAGE'`;
 
 type RawRow = Readonly<Record<string, Buffer | null>>;
@@ -116,12 +127,21 @@ export async function readExternalSchema(
     );
     tables.push({ db: object.db, name: object.name, definition, columns: ownColumns, uncertainColumns });
   }
+  const databases = await reader.query(DATABASES);
+  const collations = new Map(databases.map((row) => [readField(row, "db"), readField(row, "collation")]));
   const programs: ExternalObjectDefinition[] = [];
   for (const list of PROGRAMS)
     for await (const shown of reader.show(await reader.listIncluded(list)))
-      programs.push(parseDefinition(shown));
+      programs.push(parseDefinition(shown, { isMariadb: server.isMariadb, collations }));
+  const readOnly = await reader.query(READ_ONLY_DATABASES).catch((error: unknown) => {
+    if (getMysqlErrno(error) !== UNKNOWN_TABLE) throw error;
+    return [];
+  });
+  const names = (await reader.query(ALL_DATABASES)).map((row) => readField(row, "name"));
   return {
-    databases: (await reader.query(DATABASES)).map(buildCreateDatabase),
+    databases: databases.map(buildCreateDatabase),
+    omittedDatabases: names.filter((name) => !collations.has(name)),
+    readOnlyDatabases: readOnly.map((row) => readField(row, "db")),
     tables,
     programs: sortViewsByDependency(programs),
     packages: server.isMariadb ? (await reader.listIncluded(PACKAGES)).map(readObject) : [],
@@ -205,12 +225,22 @@ function groupColumns(rows: readonly RawRow[]): ReadonlyMap<string, readonly Dum
 const buildCreateDatabase = (row: RawRow): string =>
   `CREATE DATABASE ${escapeId(readField(row, "db"), true)} CHARACTER SET ${escape(readField(row, "charset"))} COLLATE ${escape(translateMariadbCollation(readField(row, "collation")))}`;
 
-/** SQL modes of MySQL 5.7 that later versions reject. */
+/**
+ * SQL modes of MySQL 5.7 that later versions reject, and NO_ENGINE_SUBSTITUTION, with which a program could not
+ * create a MEMORY table. TRADITIONAL would restore it, and its other components are listed anyway.
+ */
 const REMOVED_SQL_MODE =
-  /^(NO_(AUTO_CREATE_USER|(FIELD|KEY|TABLE)_OPTIONS)|MYSQL(323|40)|DB2|MAXDB|MSSQL|ORACLE|POSTGRESQL)$/;
+  /^(NO_(AUTO_CREATE_USER|(FIELD|KEY|TABLE)_OPTIONS)|MYSQL(323|40)|DB2|MAXDB|MSSQL|ORACLE|POSTGRESQL|NO_ENGINE_SUBSTITUTION|TRADITIONAL)$/;
 
-function parseDefinition({ object, shown, definition }: ShownObject): ExternalObjectDefinition {
-  const modes = readField(shown, "sql_mode")
+function parseDefinition(
+  { object, shown, definition }: ShownObject,
+  {
+    isMariadb,
+    collations,
+  }: { readonly isMariadb: boolean; readonly collations: ReadonlyMap<string, string> },
+): ExternalObjectDefinition {
+  const sqlMode = readField(shown, "sql_mode");
+  const modes = (isMariadb ? translateMariadbSqlMode(sqlMode) : sqlMode)
     .split(",")
     .filter((mode) => !REMOVED_SQL_MODE.test(mode));
   const session = Object.entries({
@@ -219,7 +249,14 @@ function parseDefinition({ object, shown, definition }: ShownObject): ExternalOb
     character_set_client: readField(shown, "character_set_client"),
     collation_connection: translateMariadbCollation(readField(shown, "collation_connection")),
   }).map(([name, value]) => `${name}=${escape(value)}`);
-  return { ...object, session, definition };
+  const current = translateMariadbCollation(collations.get(object.db) ?? "");
+  const original = translateMariadbCollation(shown["Database Collation"]?.toString() ?? current);
+  return {
+    ...object,
+    session,
+    definition,
+    ...(original !== current && { databaseCollation: { original, current } }),
+  };
 }
 
 /**

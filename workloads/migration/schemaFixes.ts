@@ -42,9 +42,11 @@ export function fixSchema(
   const tables = renamed.objects.map(removeStorageOptions);
   const programs = schema.programs.map((program) => ({
     ...program,
-    session: program.session.map((one) =>
-      one === SYSTEM_ZONE ? `time_zone=${escape(systemTimeZone)}` : one,
-    ),
+    session: [
+      ...program.session.map((one) => (one === SYSTEM_ZONE ? `time_zone=${escape(systemTimeZone)}` : one)),
+      // The RETURNS clause omits a default collation.
+      ...(isOld && program.kind === "FUNCTION" ? [OLD_COLLATION] : []),
+    ],
     definition: rewriteDefiner(program.definition, options),
   }));
   const adopted = schema.programs.filter(

@@ -3,6 +3,7 @@ import { escape } from "mysql2";
 import { DEFAULT_SQL_MODE } from "../../api/mysql/initialData";
 import { listTimeZoneOffsets } from "../../api/mysql/timeZones";
 import type { MigrationDestination } from "../../api/wire/externalServer";
+import { translateMariadbSqlMode } from "./mariadb";
 import type { ExternalServerSession } from "./server";
 
 export interface SourceSettings {
@@ -33,7 +34,7 @@ export async function readSourceSettings(server: ExternalServerSession): Promise
     return Object.values(await server.row(`SELECT ${columns.join(", ")}`)).map(Number);
   };
   return {
-    sqlMode,
+    sqlMode: server.isMariadb ? translateMariadbSqlMode(sqlMode) : sqlMode,
     timeZone,
     instants,
     offsets: await readOffsets(timeZone),
@@ -74,6 +75,8 @@ function nameTimeZone(
 /** The modes that every supported series accepts. A cluster deliberately omits NO_ENGINE_SUBSTITUTION. */
 const PORTABLE_MODE =
   /^(ALLOW_INVALID_DATES|ANSI_QUOTES|ERROR_FOR_DIVISION_BY_ZERO|HIGH_NOT_PRECEDENCE|IGNORE_SPACE|NO_(AUTO_VALUE_ON_ZERO|BACKSLASH_ESCAPES|DIR_IN_CREATE|UNSIGNED_SUBTRACTION|ZERO_(IN_)?DATE)|ONLY_FULL_GROUP_BY|PAD_CHAR_TO_FULL_LENGTH|PIPES_AS_CONCAT|REAL_AS_FLOAT|STRICT_(ALL|TRANS)_TABLES|TIME_TRUNCATE_FRACTIONAL)$/;
+/** MariaDB's modes that change results and have no equivalent. */
+const MARIADB_MODE = /^(EMPTY_STRING_IS_NULL|SIMULTANEOUS_ASSIGNMENT|ORACLE|MSSQL)$/;
 const COMBINED_MODES: Readonly<Record<string, string>> = {
   ANSI: "REAL_AS_FLOAT,PIPES_AS_CONCAT,ANSI_QUOTES,IGNORE_SPACE,ONLY_FULL_GROUP_BY",
   TRADITIONAL:
@@ -111,5 +114,10 @@ export function compareSettings(
       `The source's sql_mode differs from the cluster's ("${clusterModes}"), so the application's statements may fail or behave differently. Set sql_mode: "${sourceModes}" in spec.config.`,
     );
   }
+  const lostModes = source.sqlMode.split(",").filter((mode) => MARIADB_MODE.test(mode));
+  if (lostModes.length > 0)
+    notes.push(
+      `MySQL does not have the source's sql_mode ${lostModes.join(", ")}. Change the statements that depend on it.`,
+    );
   return { notes, config };
 }

@@ -1,13 +1,17 @@
 /** Determines what the external servers have committed and whether they can still accept writes. */
 import { getErrorMessage } from "../../lib/errorMessage";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
-import type { ExternalLinkSource } from "../../api/wire/link";
-import type { ExternalServerConfig, ExternalServerState } from "../../api/wire/externalServer";
+import type { ExternalLinkSource, SourceWrite } from "../../api/wire/link";
+import {
+  formatAccountList,
+  type ExternalServerConfig,
+  type ExternalServerState,
+} from "../../api/wire/externalServer";
 import { computeAccountFingerprint } from "./accountFingerprint";
-import { readAccount } from "./accounts";
 import { runMigrationPreflight } from "./preflight";
 import { PROVIDER_DETECTION_VARIABLES, detectManagedProvider } from "./providers";
 import { formatEndpoint, ExternalServerSession, type CommittedGtidReader } from "./server";
+import { listReadOnlyBypassers, readAccount } from "./sourceAccounts";
 
 /** Kept short because writers are waiting during a cutover. */
 const QUERY_TIMEOUT_MS = 3_000;
@@ -24,17 +28,37 @@ interface Role {
   readonly isReplica: boolean;
 }
 
-export type ExternalEndpointStatus = { readonly name: string } & (
-  | { readonly silent: string }
-  | (Role & { readonly gtids: string })
-);
+interface LateWrites {
+  /** The first change to migrated data since the server was seen to be read-only. */
+  readonly lateWrite?: SourceWrite;
+  /** Why such a change would not be noticed. */
+  readonly watchProblem?: string;
+}
+
+export type LateWriteObserver = (server: ExternalServerSession, role: Role) => Promise<LateWrites>;
+
+type ResponsiveEndpoint = Role &
+  LateWrites & { readonly name: string; readonly gtids: string; readonly bypassers?: readonly string[] };
+
+export type ExternalEndpointStatus = { readonly name: string; readonly silent: string } | ResponsiveEndpoint;
+
+interface SourceStateOptions {
+  readonly checked: boolean;
+  readonly acceptSourceWrites?: boolean;
+  readonly committed: CommittedGtidReader;
+  readonly observeLateWrites?: LateWriteObserver;
+}
 
 export async function readExternalSourceState(
   { outside, destination }: ExternalLinkSource,
-  { checked, committed }: { readonly checked: boolean; readonly committed: CommittedGtidReader },
+  options: SourceStateOptions,
 ): Promise<ExternalServerState> {
-  const probes = outside.endpoints.map((endpoint) => probeEndpoint(outside, endpoint, committed));
-  const state = summariseExternalEndpoints(await Promise.all(probes));
+  const { checked, acceptSourceWrites } = options;
+  const probes = outside.endpoints.map((endpoint) => probeEndpoint(outside, endpoint, options));
+  const state = summariseExternalEndpoints(await Promise.all(probes), {
+    users: destination.users,
+    acceptSourceWrites,
+  });
   if (!checked) return state;
   try {
     const server = await ExternalServerSession.connectToAny(outside);
@@ -63,21 +87,26 @@ async function runCutoverChecks(
 async function probeEndpoint(
   outside: ExternalServerConfig,
   endpoint: ExternalServerConfig["endpoints"][number],
-  committed: CommittedGtidReader,
+  { committed, observeLateWrites }: SourceStateOptions,
 ): Promise<ExternalEndpointStatus> {
   const name = formatEndpoint(endpoint);
   let server: ExternalServerSession | undefined;
   try {
     server = await ExternalServerSession.connect(outside, endpoint, QUERY_TIMEOUT_MS);
-    const role = await (server.isMariadb ? readMariadbRole : readMysqlRole)(server);
+    const role = await readSourceRole(server);
+    const lateWrites = await observeLateWrites?.(server, role);
+    const bypassers = await listReadOnlyBypassers(server);
     // The GTIDs are read last, so that the set is final if the server is read-only.
-    return { name, ...role, gtids: formatGtidSet(await committed(server)) };
+    return { name, ...role, ...lateWrites, bypassers, gtids: formatGtidSet(await committed(server)) };
   } catch (error) {
     return { name, silent: getErrorMessage(error) };
   } finally {
     server?.close();
   }
 }
+
+export const readSourceRole = (server: ExternalServerSession): Promise<Role> =>
+  (server.isMariadb ? readMariadbRole : readMysqlRole)(server);
 
 async function readMysqlRole(server: ExternalServerSession): Promise<Role> {
   const { clients, everybody } = await server.row(
@@ -111,8 +140,31 @@ async function readMariadbRole(server: ExternalServerSession): Promise<Role> {
   };
 }
 
+/** Describes why `read_only` cannot be trusted to have stopped the writes, as a phrase that follows "Waiting for". */
+function describeMissingConsent(endpoint: ResponsiveEndpoint, users: readonly string[]): string[] {
+  const { name, closedTo, lateWrite, watchProblem, bypassers = [] } = endpoint;
+  const migrated = bypassers.filter((account) => users.includes(account));
+  const risk = [
+    lateWrite && `${lateWrite.object ?? "migrated data"} changed on ${name} after read_only was set`,
+    migrated.length > 0 &&
+      `these migrated accounts can write to ${name} despite read_only: ${formatAccountList(migrated)}`,
+    watchProblem !== undefined && `${name} cannot be watched for writes (${watchProblem})`,
+  ].find(Boolean);
+  return closedTo === "clients" && risk
+    ? [
+        `your consent, because ${risk}. Set super_read_only if the source has it. Otherwise stop the clients that can write, cancel this operation, and promote with --accept-source-writes`,
+      ]
+    : [];
+}
+
 /** `open` is what the cutover is still waiting for, as a phrase that follows "Waiting for". */
-export function summariseExternalEndpoints(all: readonly ExternalEndpointStatus[]): ExternalServerState {
+export function summariseExternalEndpoints(
+  all: readonly ExternalEndpointStatus[],
+  {
+    users = [],
+    acceptSourceWrites = false,
+  }: { readonly users?: readonly string[]; readonly acceptSourceWrites?: boolean } = {},
+): ExternalServerState {
   const responsive = all.flatMap((one) => ("silent" in one ? [] : [one]));
   const silent = all.flatMap((one) => ("silent" in one ? [one] : []))[0];
   const writable = responsive.find(({ closedTo }) => closedTo === "nobody");
@@ -123,11 +175,16 @@ export function summariseExternalEndpoints(all: readonly ExternalEndpointStatus[
     responsive.every(({ isReplica }) => isReplica)
       ? "a source endpoint that is not a replica: add the source's primary to the endpoints, or stop replication on the source"
       : undefined,
+    // A replica always has read_only, and is not where the application writes.
+    ...responsive.flatMap((one) =>
+      acceptSourceWrites || one.isReplica ? [] : describeMissingConsent(one, users),
+    ),
   ].find((why) => why !== undefined);
   return {
     gtids: formatGtidSet(parseGtidSet(responsive.map(({ gtids }) => gtids).join(","))),
     isWritable: writable !== undefined,
     isSealed: responsive.every(({ closedTo }) => closedTo === "all"),
+    bypassers: [...new Set(responsive.flatMap(({ bypassers = [] }) => bypassers))],
     ...(open !== undefined && { open }),
   };
 }

@@ -4,7 +4,7 @@ import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 
 const SOURCE = { endpoints: [{ host: "db" }], secretName: "old" };
 
-test("checkOnly creates no volume or instance, and removing it starts the copy without an error", async () => {
+async function startCheck(): Promise<BackupTestHarness> {
   const harness = new BackupTestHarness();
   const data = { username: "bW92ZXI=", password: "eA==" };
   harness.kube.put({
@@ -15,8 +15,26 @@ test("checkOnly creates no volume or instance, and removing it starts the copy w
   } as never);
   harness.kube.put(buildSampleCluster({ bootstrap: { clone: { ...SOURCE, checkOnly: true } } }));
   await harness.run();
-  expect(JSON.stringify(harness.jobs())).toContain("checkOnly");
   harness.startJobs();
+  return harness;
+}
+
+test.each([
+  ["found 0 problems and 2 warnings on db:3306.", "True", "AsExpected"],
+  ["found 1 problem and 0 warnings on db:3306.", "False", "ProblemsFound"],
+  ["cannot connect to db:3306: found 0 problems and more", "False", "Error"],
+])("after the outcome %j, PreflightPassed is %s", async (error, status, reason) => {
+  const harness = await startCheck();
+  expect(harness.condition("PreflightPassed").status).toBe("Unknown");
+  harness.finishJob("shop-init-4b0c1a5e", { error });
+  await harness.run();
+  expect(harness.condition("PreflightPassed")).toMatchObject({ status, reason });
+  expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "CheckOnly" });
+});
+
+test("checkOnly creates no volume or instance, and removing it starts the copy without an error", async () => {
+  const harness = await startCheck();
+  expect(JSON.stringify(harness.jobs())).toContain("checkOnly");
   harness.finishJob("shop-init-4b0c1a5e", { error: "found 0 problems." });
   await harness.run();
   expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "CheckOnly" });
@@ -35,4 +53,5 @@ test("checkOnly creates no volume or instance, and removing it starts the copy w
   expect(harness.kube.all("PersistentVolumeClaim")).toHaveLength(1);
   expect(JSON.stringify(harness.jobs())).not.toContain("checkOnly");
   expect(harness.condition("Stalled").status).toBe("False");
+  expect(harness.condition("PreflightPassed").status).toBeUndefined();
 });

@@ -14,6 +14,7 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { replicatesFromExternalServer, formatExternalSourceName } from "../../../api/kinds/externalSource";
 import type { MigrationJobConfig } from "../../../api/wire/externalServer";
+import { parseProblemCount } from "../../../api/wire/migrationReport";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { SECRET_FILE_MODE } from "../../core/cluster/pods/security";
 import { mountReadOnly, type PodVolumes } from "../../core/cluster/pods/volumes";
@@ -26,7 +27,13 @@ import type { Reconciler } from "../../core/run/reconciler";
 import type { ReconcileContext } from "../../core/run/context";
 import type { ObservedClusterState } from "../../core/run/observed";
 import { resolveExternalSource } from "../../core/run/externalSource";
-import { bootstrapFirstVolume, type BootstrapPlanLookup } from "./firstVolume";
+import {
+  falseCondition,
+  trueCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+import { bootstrapFirstVolume, getBootstrapError, type BootstrapPlanLookup } from "./firstVolume";
 import { selectSchemaAffectingOptions } from "./sqlOptions";
 
 const SQL_MOUNT_PATH = "/etc/porpoise/sql";
@@ -38,7 +45,22 @@ export const bootstrapInitReconciler: Reconciler = {
   only: "running",
   podsDependOnIt: true,
   reconcile: reconcileBootstrapInit,
+  conditions: buildPreflightConditions,
 };
+
+/** With `checkOnly`, the cluster is Stalled whatever the check finds, so this condition gives the outcome. */
+function buildPreflightConditions(facts: ClusterStatusContext): ConditionFinding[] {
+  if (facts.initialised || getExternalSourceSpec(facts.cluster.spec)?.checkOnly !== true) return [];
+  const type = "PreflightPassed";
+  const outcome = getBootstrapError(facts);
+  if (outcome === undefined)
+    return [
+      { type, status: "Unknown", reason: "Checking", message: "The preflight check has not ended yet." },
+    ];
+  const problems = parseProblemCount(outcome);
+  if (problems === 0) return [trueCondition(type, outcome)];
+  return [falseCondition(type, problems === undefined ? "Error" : "ProblemsFound", outcome)];
+}
 
 export async function reconcileBootstrapInit(
   context: ReconcileContext,

@@ -8,7 +8,7 @@ import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 const SCHEMA_AFFECTING_OPTION = new RegExp(
   `^(${[
     "lower_case_table_names",
-    "innodb_(page_size|data_file_path|file_per_table|default_row_format|strict_mode|ft_(min|max)_token_size)",
+    "innodb_(page_size|data_file_path|file_per_table|default_row_format|strict_mode|ft_(min|max)_token_size|ft_enable_stopword)",
     "(character_set|collation)_server",
     "default_(time_zone|collation_for_utf8mb4|table_encryption|week_format)",
     "sql_(mode|require_primary_key|generate_invisible_primary_key)",

@@ -84,6 +84,7 @@ export interface BackupCommandInput {
     | "exchange"
     | "init"
     | "move-in"
+    | "watch-source"
     | "clone"
     | "upgrade-check"
     | "delete"

@@ -8,6 +8,7 @@ import {
   listSourceEndpoints,
   type ReplicationSourceSpec,
 } from "../../../api/kinds/externalSource";
+import { selectBehaviourOptions } from "../../../api/mysql/behaviourVariables";
 import { getMysqlSeriesName } from "../../../api/mysql/versions";
 import type { ExternalLinkSource } from "../../../api/wire/link";
 import { mountReadOnly, buildSecretVolume, type PodVolumes } from "../cluster/pods/volumes";
@@ -60,6 +61,7 @@ export async function resolveExternalSource(
         lowerCaseTableNames: options["lower_case_table_names"] ?? "0",
         timeZone: options["default_time_zone"],
         sqlMode: options["sql_mode"],
+        options: selectBehaviourOptions(options),
         owner,
         databases,
         users,

@@ -4,6 +4,7 @@
  */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
+import type { SourceWrite } from "../../../api/wire/link";
 import type { SourceClusterIntent } from "../../../api/wire/site";
 import type { AgentTlsCredentials } from "../../../lib/agentClient/client";
 import type { FinalArchiveProgress } from "../cluster/finalArchive";
@@ -53,6 +54,8 @@ export interface ObservedClusterState {
   };
   /** The cluster that this one replicates from, or is about to. */
   readonly site: ObservedSourceCluster;
+  /** A write that the source of a migration has committed since the cutover. */
+  readonly sourceWrite: SourceWrite;
   readonly retirement: ScaleInProgress;
   readonly rollout: RolloutProgress;
   /** The state of the existing volume claims. */

@@ -27,7 +27,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   config: { writes: ["options", "poolOptions"] },
   services: {},
   network: {},
-  link: { after: ["config"], reads: ["options"], writes: ["site", "siteFault"] },
+  link: { after: ["config"], reads: ["options"], writes: ["site", "siteFault", "sourceWrite"] },
   restore: {
     after: ["config"],
     reads: ["options"],
@@ -76,9 +76,10 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     writes: ["upgradeCheck", "needsCurrentAgents"],
   },
   operations: {
-    after: ["certified", "filling", "upgradeCheck"],
+    after: ["config", "certified", "filling", "upgradeCheck"],
     reads: [
       "credentials",
+      "options",
       "instances",
       "exchange",
       "site",

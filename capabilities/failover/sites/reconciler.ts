@@ -7,6 +7,7 @@ import type { Reconciler } from "../../core/run/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
 import { reconcileReplicationLink } from "./reconcileLink";
 import { reconcileSiteRole } from "./reconcileRole";
+import { buildSourceWatchConditions, buildSourceWatchEvents, observeSourceWatch } from "./sourceWatch";
 import { buildReplicaClusterConditions, buildReplicaClusterStatus } from "./status";
 
 /** Runs before the instances reconciler, so that the agents learn of the link in their first intent. */
@@ -21,7 +22,12 @@ export const replicationLinkReconciler: Reconciler = {
     },
   ],
   serves: [SERVICE_DEFINITIONS.link],
-  reconcile: reconcileReplicationLink,
+  reconcile: async (context) => ({
+    ...(await reconcileReplicationLink(context)),
+    ...(await observeSourceWatch(context)),
+  }),
+  conditions: buildSourceWatchConditions,
+  events: buildSourceWatchEvents,
 };
 
 /** Runs after the members reconciler. */

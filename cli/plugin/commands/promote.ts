@@ -18,6 +18,10 @@ export const promoteCommand = defineCommand({
       type: "boolean",
       help: "With --forced, accept the loss of commits that have not been replicated.",
     },
+    "accept-source-writes": {
+      type: "boolean",
+      help: "Complete a migration even though clients may still write to the read-only source.",
+    },
     check: {
       type: "boolean",
       help: "Only list what would block the promotion or stop working after it.",
@@ -38,6 +42,7 @@ kubectl porpoise promote shop --forced --accept-data-loss`,
     const how = {
       mode: forced ? "forced" : "planned",
       ...(acceptDataLoss && { acceptDataLoss }),
+      ...(call.switches["accept-source-writes"] && { acceptSourceWrites: true }),
       ...(check && { checkOnly: true }),
     } as const;
     const details = { type: "promote", promote: how, ...readTimingFlags(call.switches) } as const;

@@ -14,6 +14,8 @@ export interface SchemaObject extends QualifiedObjectName {
   /** Assignments for the session variables with which the object was created. */
   readonly session: readonly string[];
   readonly definition: Buffer;
+  /** Set if the database had another collation when the program was created. Its variables keep that collation. */
+  readonly databaseCollation?: { readonly original: string; readonly current: string };
 }
 
 export interface ServerRejection {
@@ -45,8 +47,13 @@ export class DefinitionSession {
   }
 
   /** @param overrides further session assignments */
-  create(object: SchemaObject, overrides: readonly string[] = []): Promise<ServerRejection | undefined> {
-    return this.attempt(object, [...object.session, ...overrides], object.definition);
+  async create(object: SchemaObject, overrides: readonly string[] = []): Promise<ServerRejection | undefined> {
+    const { original, current } = object.databaseCollation ?? {};
+    const setCollation = async (name: string | undefined) =>
+      name === undefined ? undefined : this.attempt(object, [], `ALTER DATABASE COLLATE ${escape(name)}`);
+    const error =
+      (await setCollation(original)) ?? (await this.attempt(object, [...object.session, ...overrides], object.definition));
+    return (await setCollation(current)) ?? error;
   }
 
   /** Resolves a query on the view under the server's own sql_mode, which CREATE VIEW does not do. */

@@ -176,6 +176,26 @@ describe.concurrent.each([
     );
   }
 
+  async function expectWarningAboutLateWrite(): Promise<void> {
+    const readWarning = async () =>
+      (await readCluster(ref))?.status?.conditions?.find(({ type }) => type === "FormerSourceIdle")?.message;
+    expect(await readWarning()).toBeUndefined();
+    await source.run(["SET GLOBAL read_only=OFF", "INSERT INTO shop.orders (id) VALUES (-2)"]);
+    await waitUntil(
+      "the warning",
+      async () => (await sleep(1_000).then(readWarning)) !== undefined,
+      LIMIT_MS,
+    );
+    expect(await readWarning()).toContain("a change to shop.orders");
+    await shell("kubectl delete job shop-source-watch");
+    await waitUntil(
+      "the warning to be cleared",
+      async () => (await sleep(1_000).then(readWarning)) === undefined,
+      LIMIT_MS,
+    );
+    expect(await shell("kubectl get events")).toContain("WrittenAfterCutover");
+  }
+
   async function connectToCluster(account: object): Promise<Connection> {
     const login = { ...(await readApplicationCredentials(ref)), database: "shop", ...account };
     return connectWithCredentials(login, (await readInstancePods(ref))[0]?.ip ?? "", 10_000);
@@ -192,7 +212,9 @@ describe.concurrent.each([
         /The data is identical.+can be promoted.+password of account reports@10.% changed/s,
       );
       const setReadOnly = series === "mariadb" ? printed(5, "sql").replace("super_", "") : printed(5, "sql");
-      await Promise.all([shell(printed(5, "sh")), source.run([setReadOnly])]);
+      const [promotion] = await Promise.all([shell(printed(5, "sh")), source.run([setReadOnly])]);
+      expect(promotion).toContain("Job shop-source-watch watches");
+      if (series === "mariadb") expect(promotion).toMatch(/despite read_only.+root@localhost/s);
       const owner = await connectToCluster({});
       await writers.expectSameData(owner).finally(() => owner.destroy());
 
@@ -201,6 +223,7 @@ describe.concurrent.each([
       expect(
         await shell("kubectl get mysqlclusters,secrets,services,deployments,jobs -o name"),
       ).not.toContain("shop-check");
+      await expectWarningAboutLateWrite();
     },
     3 * LIMIT_MS,
   );

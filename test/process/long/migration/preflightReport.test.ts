@@ -144,7 +144,13 @@ describe.each(["5.7", "mariadb"])("a legacy %s server", (series) => {
       const fixed = {
         ...config,
         options: report.config,
-        destination: { ...config.destination, exclude: report.exclude, sqlMode, timeZone },
+        destination: {
+          ...config.destination,
+          exclude: report.exclude,
+          sqlMode,
+          timeZone,
+          options: report.config,
+        },
       };
       const writers = new LegacySourceWriters(source);
       const second = await runJob(fixed);

@@ -365,7 +365,7 @@ describe.each(ORIGINS)("replication from %s", (origin) => {
         ]);
     })();
     try {
-      await send({ do: "cutOver", forMs: 120_000 });
+      await send({ do: "cutOver", forMs: 120_000, acceptSourceWrites: true });
       for (let count = 0; count < 20; count++, await sleep(200)) {
         await source.run([`INSERT INTO shop.marks VALUES ('late ${count}')`]);
         phases.add((await primary.status()).site?.phase ?? "");

@@ -1,0 +1,111 @@
+/**
+ * After the cutover of a migration, a Job watches the former source for writes (ADR 0096). The Job holds everything
+ * that it needs, because the spec no longer describes the source.
+ */
+import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import type { ClusterEvent } from "../../../api/kinds/events";
+import { resourceNames } from "../../../api/kinds/names";
+import { SOURCE_WRITE_SCHEMA, type SourceWatchConfig } from "../../../api/wire/link";
+import { parseWireMessageJson } from "../../../api/wire/schema";
+import { buildClusterOwnerReference, type Pod } from "../../../lib/kube/objects";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import {
+  buildBackupPodMetadata,
+  buildStoreOnlyContainer,
+  type BackupCommandInput,
+  type Job,
+} from "../../backup/jobs/jobs";
+import { removeJob } from "../../backup/jobs/launch";
+import { isStopRequested } from "../../core/cluster/cluster";
+import { buildPodTemplate } from "../../core/cluster/pods/pod";
+import { mayOwnAny } from "../../core/run/cacheHints";
+import type { ReconcileContext } from "../../core/run/context";
+import { resolveExternalSource } from "../../core/run/externalSource";
+import type { ObservedClusterState } from "../../core/run/observed";
+import type { ClusterStatusChange } from "../../core/run/reconciler";
+import {
+  falseCondition,
+  findClusterCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../core/run/status/facts";
+
+const COMPONENT = "source-watch";
+export const SOURCE_WATCH_HOURS = 24;
+const WATCH_SECONDS = SOURCE_WATCH_HOURS * 3_600;
+/** A pod that was evicted is replaced, and reads the binary log again from the cutover. */
+const MAX_POD_FAILURES = 20;
+
+/** `gtids` are the transactions that the cluster had at the cutover. Returns what is missing, if anything is. */
+export async function startSourceWatch(
+  context: ReconcileContext,
+  gtids: string,
+): Promise<string | undefined> {
+  const { cluster, kube, settings, name: clusterName, namespace, now } = context;
+  const source = await resolveExternalSource(context, cluster.spec.replicaOf ?? {});
+  if ("waitsFor" in source) return source.waitsFor;
+  const until = formatRfc3339(new Date(now.getTime() + 1_000 * WATCH_SECONDS));
+  const config: SourceWatchConfig = { ...source.config, gtids, until };
+  const [name, labels] = [resourceNames.sourceWatch(clusterName), buildClusterLabels(clusterName, COMPONENT)];
+  const input: BackupCommandInput = { name, labels, command: "watch-source", config, store: { place: {} } };
+  const job: Job = {
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata: { name, namespace, labels, ownerReferences: [buildClusterOwnerReference(cluster)] },
+    spec: {
+      backoffLimit: MAX_POD_FAILURES,
+      // The pod ends by itself. The deadline is for one that never starts.
+      activeDeadlineSeconds: 2 * WATCH_SECONDS,
+      ttlSecondsAfterFinished: 7 * WATCH_SECONDS,
+      template: buildPodTemplate({
+        settings,
+        metadata: buildBackupPodMetadata(input),
+        recipe: {
+          cluster,
+          runsOnce: true,
+          graceSeconds: 5,
+          options: { tolerations: cluster.spec.pod.tolerations },
+          account: { automountServiceAccountToken: false },
+          container: buildStoreOnlyContainer(input, { secrets: source.volumes }),
+        },
+      }),
+    },
+  };
+  await kube.create(job);
+  return undefined;
+}
+
+export async function observeSourceWatch(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const { cluster, kube, name, namespace } = context;
+  const query = {
+    apiVersion: "v1",
+    kind: "Pod",
+    labels: { [LABEL.cluster]: name, [LABEL.component]: COMPONENT },
+  };
+  if (!mayOwnAny(context, query)) return {};
+  const pods = await kube.list<Pod>({ ...query, namespace });
+  const [sourceWrite] = pods.flatMap(({ status }) => {
+    const result = parseWireMessageJson(
+      SOURCE_WRITE_SCHEMA,
+      status?.containerStatuses?.[0]?.state?.terminated?.message,
+    );
+    return typeof result === "string" ? [] : [result];
+  });
+  if (sourceWrite) return { sourceWrite };
+  if (pods.length > 0 && isStopRequested(cluster))
+    await removeJob(kube, { name: resourceNames.sourceWatch(name), namespace });
+  return {};
+}
+
+/** The condition is never True, because a source that cannot be reached proves nothing. */
+export function buildSourceWatchConditions({ cluster, observed }: ClusterStatusContext): ConditionFinding[] {
+  if (!observed.sourceWrite) return [];
+  const { server, object = "migrated data" } = observed.sourceWrite;
+  const message = `The former source ${server} has committed a change to ${object} that this cluster does not have. Stop the clients that still use that server, and copy their changes from its binary log. Delete Job ${resourceNames.sourceWatch(cluster.metadata.name)} to clear this warning.`;
+  return [falseCondition("FormerSourceIdle", "WrittenAfterCutover", message)];
+}
+
+export function buildSourceWatchEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+  const [was, is] = [before, after].map((status) => findClusterCondition(status, "FormerSourceIdle"));
+  return is && !was ? [{ reason: "WrittenAfterCutover", message: is.message }] : [];
+}

@@ -1,1 +1,0 @@
-export { buildColumnLiteralExpression, type DumpedColumn } from "../../../lib/sqlDump/literals";

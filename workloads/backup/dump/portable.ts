@@ -1,1 +1,0 @@
-export { stripServerSpecificClauses } from "../../../lib/sqlDump/portable";

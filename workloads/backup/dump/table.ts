@@ -1,1 +1,0 @@
-export { ENUM_MEMBER_PATTERN, mayHaveLostCharacters } from "../../../lib/sqlDump/table";
