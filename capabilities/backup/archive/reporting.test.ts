@@ -283,6 +283,27 @@ describe("the Recoverable condition", () => {
   });
 });
 
+test("an archiver that a quota refuses is reported before the first backup, until it runs", async () => {
+  await startArchiver();
+  await w.sweep();
+  w.kube.objects.delete(`Pod retail/${w.pod()!.metadata.name}`);
+  const conditions = [{ type: "ReplicaFailure", status: "True", message: "exceeded quota: pods" }];
+  w.kube.put({ ...w.deployment()!, status: { conditions } } as KubeObject);
+  w.nowMs += 2 * MINUTE;
+  await w.run();
+  const noBackup = "shop has no successful backup yet.";
+  const message = `${noBackup} No binary logs have been archived yet. Cause: Kubernetes cannot create the archiver pod: exceeded quota: pods. Archiving resumes automatically once this is fixed.`;
+  expect(w.condition("Recoverable")).toEqual({ status: "False", reason: "BackupOverdue", message });
+  w.restartController();
+  await w.run();
+  expect(w.condition("Recoverable").message).toBe(message);
+  await w.sweep();
+  w.startPod();
+  w.reportArchiveState({});
+  await w.run();
+  expect(w.condition("Recoverable").message).toBe(noBackup);
+});
+
 describe("binary logs that are not archived yet", () => {
   const purges = (name: string) =>
     w.agents.intents.get(`${name}-0.shop-instances.retail.svc`)?.at(-1)?.onlineConfig[

@@ -44,13 +44,22 @@ export function buildClusterConditions(
   return [buildReadyCondition(facts, parts), ...parts].map((finding) => addTransitionTime(finding, facts));
 }
 
-/** The first unhealthy finding wins. */
+/**
+ * The first unhealthy finding wins. Backups and the binary log archive fail independently, so Recoverable also
+ * has the messages of the others. Otherwise, a cluster without a backup would hide a blocked archiver.
+ */
 function selectWorstFinding(
   type: ConditionType,
   found: readonly ConditionFinding[],
 ): ConditionFinding | undefined {
   const own = found.filter((one) => one.type === type);
-  return own.find(isConditionAbnormal) ?? own[0];
+  const [worst, ...others] = own.filter(isConditionAbnormal);
+  if (type !== "Recoverable" || worst?.status !== "False") return worst ?? own[0];
+  // A finding that repeats the stored condition already contains the others.
+  const more = others.filter(
+    ({ reason, message }) => reason !== worst.reason && !worst.message.includes(message),
+  );
+  return falseCondition(type, worst.reason, [worst, ...more].map(({ message }) => message).join(" "));
 }
 
 /**
