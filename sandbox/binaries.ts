@@ -126,6 +126,7 @@ function findVersionOverride(): GoProgram | undefined {
 const TOOLS: readonly GoProgram[] = [
   { name: "helm", title: "Helm", source: "helm.sh/helm/v3/cmd/helm" },
   { name: "flux", title: "Flux's apply engine", source: ".", isUnoptimised: true },
+  { name: "network-policy", title: "the NetworkPolicy enforcer", source: ".", isUnoptimised: true },
   {
     name: "schemas-newest",
     title: "the CRD validator of the newest Kubernetes version",

@@ -14,7 +14,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { formatDeviceNumber } from "../agent/health/diskIo";
-import { getSandboxNode, getSandboxPaths } from "./config";
+import { getSandboxNode, getSandboxPaths, SANDBOX_NODES } from "./config";
 import { findRunningPod, listContainerProcesses, type RunningPod } from "./containers";
 import { kubectl, getPodIp, parsePodReference } from "./kube";
 import { findDaemonPid, type HostProcess } from "./processes";
@@ -151,6 +151,24 @@ export async function uncordonNode(node: string): Promise<void> {
   await kubectl(["uncordon", node]);
 }
 
+const TAINT_KEY = "dedicated";
+/** The toleration that a pod needs after `taintAllNodes`. */
+export const NODE_TAINT_TOLERATION = { key: TAINT_KEY, value: "mysql", effect: "NoSchedule" } as const;
+
+/** Running pods stay, but new pods need `NODE_TAINT_TOLERATION`. */
+export async function taintAllNodes(): Promise<void> {
+  const { key, value, effect } = NODE_TAINT_TOLERATION;
+  await kubectl(["taint", "nodes", "--all", "--overwrite", `${key}=${value}:${effect}`]);
+}
+
+export async function untaintAllNodes(): Promise<void> {
+  // kubectl fails on a node that lacks the taint.
+  for (const { name } of SANDBOX_NODES) {
+    const keys = await kubectl(["get", "node", name, "-o", "jsonpath={.spec.taints[*].key}"]);
+    if (keys.split(" ").includes(TAINT_KEY)) await kubectl(["taint", "node", name, `${TAINT_KEY}-`]);
+  }
+}
+
 export interface PodPartition {
   /** "in": nothing reaches the pod; "out": nothing leaves it. */
   readonly direction: "both" | "in" | "out";
@@ -211,7 +229,7 @@ const resolvePeerAddress = (peer: string): Promise<string> =>
   isAddress(peer) ? Promise.resolve(peer) : getPodIp(peer);
 
 // The pause process's network namespace survives container restarts.
-const runInPodNetwork = (pausePid: number, command: readonly string[]): Promise<string> =>
+export const runInPodNetwork = (pausePid: number, command: readonly string[]): Promise<string> =>
   runHostCommand("nsenter", [`--net=/proc/${pausePid}/ns/net`, "--", ...command]);
 
 const FILLER = ".porpoise-fill";

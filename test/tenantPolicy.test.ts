@@ -1,4 +1,4 @@
-/** Keeps examples/policies/tenant.yaml in step with the CRDs and the generated NetworkPolicies. */
+/** Keeps tenant.yaml and default-deny.yaml in examples/policies in step with the CRDs and the generated NetworkPolicies. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
@@ -41,3 +41,13 @@ test.each([buildInstanceNetworkPolicy, buildProxyNetworkPolicy, buildBinlogGatew
     expect(examples.flatMap(listPorts)).toEqual(expect.arrayContaining(listPorts(generated)));
   },
 );
+
+test("a default-deny namespace allows egress to every port of the members", () => {
+  const generated = buildInstanceNetworkPolicy(
+    { cluster: buildSampleCluster(), name: "shop", namespace: "retail" },
+    {},
+  );
+  const [{ spec }] = readObjects("examples/policies/default-deny.yaml");
+  const allowed = spec.egress.find(({ to }) => to !== undefined).ports.map(({ port }) => port);
+  expect(allowed.toSorted()).toEqual(listPorts(generated).toSorted());
+});

@@ -34,11 +34,11 @@ export async function queryPrimary(ref: ClusterRef, sql: string): Promise<RowDat
 export const countTableRows = async (ref: ClusterRef, table: string): Promise<number> =>
   Number((await queryPrimary(ref, `SELECT COUNT(*) found FROM ${table}`))[0]?.["found"]);
 
-const buildBackupRef = (name: string) => ({
+const buildBackupRef = (name: string, namespace = E2E_NAMESPACE) => ({
   apiVersion: API_VERSION,
   kind: "MySQLBackup",
   name,
-  namespace: E2E_NAMESPACE,
+  namespace,
 });
 
 export async function createBackupClaim(name: string): Promise<void> {
@@ -48,11 +48,16 @@ export async function createBackupClaim(name: string): Promise<void> {
 }
 
 /** Creates a MySQLBackup and waits for it to succeed. Throws if it fails. */
-export async function createBackupAndWait(name: string, spec: MySQLBackup["spec"]): Promise<MySQLBackup> {
-  const { apiVersion, kind, ...metadata } = buildBackupRef(name);
+export async function createBackupAndWait(
+  name: string,
+  spec: MySQLBackup["spec"],
+  namespace = E2E_NAMESPACE,
+): Promise<MySQLBackup> {
+  const ref = buildBackupRef(name, namespace);
+  const { apiVersion, kind, ...metadata } = ref;
   await applyManifests([{ apiVersion, kind, metadata, spec }]);
   return waitFor(`backup ${name}`, { deadlineMs: BACKUP_TIMEOUT_MS, everyMs: 1_000 }, async () => {
-    const backup = await getSandboxKubeClient().get<MySQLBackup & KubeObject>(buildBackupRef(name));
+    const backup = await getSandboxKubeClient().get<MySQLBackup & KubeObject>(ref);
     const { phase = "", conditions = [] } = backup?.status ?? {};
     const messages = conditions.map(({ message }) => message).join(" ");
     if (phase === "Failed") throw new WaitAbandonedError(`${name} has failed: ${messages}`);

@@ -10,8 +10,11 @@ import { ensureInstalledInSandbox } from "../kit/cluster/install";
 import { runTimedStep } from "../kit/command/terminal";
 import { IS_TESTING_SHIPPED_SERIES, TESTED_MYSQL_SERIES } from "../kit/process/mysqlPackage";
 import { buildMysqlSeriesImage } from "../kit/seriesImage";
+import { untaintAllNodes } from "../../sandbox/faults";
 import { loadImageArchive } from "../../sandbox/images";
 import { kubectl } from "../../sandbox/kube";
+import { isSandboxRunning } from "../../sandbox/lifecycle";
+import { stopEnforcingNetworkPolicies } from "../../sandbox/networkPolicies";
 import { withFileLock, readLockHolder, isLockHolderAlive } from "../../sandbox/lock";
 import { E2E_NAMESPACE, FAILURE_DIAGNOSTICS_DIR } from "../../scripts/test/e2eRun";
 import { clearWriteGaps, saveWriteGapResults } from "./writeGapResults";
@@ -58,6 +61,8 @@ async function acquireRunLock(): Promise<() => Promise<void>> {
 async function prepareSandbox(): Promise<void> {
   rmSync(FAILURE_DIAGNOSTICS_DIR, { recursive: true, force: true });
   clearWriteGaps();
+  // An interrupted run of the strict sandbox test leaves its restrictions behind.
+  if (await isSandboxRunning()) await Promise.all([untaintAllNodes(), stopEnforcingNetworkPolicies()]);
   await ensureInstalledInSandbox(runTimedStep);
   if (!IS_TESTING_SHIPPED_SERIES) await loadImageArchive(await buildMysqlSeriesImage(TESTED_MYSQL_SERIES));
   // An older cluster may run an older image.
