@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import { listBundleChunks, type ProgramBundle } from "../../../api/wire/packages";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { FakeKube } from "../../../test/kit/controller/fakes";
@@ -22,7 +23,7 @@ const set = (one: ProgramBundle, name = "shop-0"): KubeObject =>
 const pod = (one: ProgramBundle, phase: string): KubeObject => ({
   apiVersion: "v1",
   kind: "Pod",
-  metadata: { name: "shop-0-0", namespace: "retail" },
+  metadata: { name: "shop-0-0", namespace: "retail", labels: { [LABEL.managedBy]: MANAGER_NAME } },
   spec: podsWith(one),
   status: { phase },
 });

@@ -4,7 +4,7 @@
  * refers to them.
  */
 import type { V1PodSpec } from "@kubernetes/client-node";
-import { LABEL } from "../../../api/kinds/labels";
+import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import type { RbacPermission } from "../../../api/kinds/permissions";
 import {
   buildBundleConfigMap,
@@ -155,7 +155,8 @@ export class PackageConfigMapManager {
     const waiting = await this.kube.list({
       apiVersion: "v1",
       kind: "Pod",
-      labelled: [LABEL.cluster],
+      // Jobs that access only a store have no cluster label.
+      labels: { [LABEL.managedBy]: MANAGER_NAME },
       fields,
     });
     for (const pod of waiting) {
