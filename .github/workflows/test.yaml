@@ -49,6 +49,44 @@ jobs:
         with:
           name: out-${{ strategy.job-index }}
           path: out
+  # Runs the npm package as a user would, with the official node and mysql images.
+  acceptance:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4.4.0
+        with:
+          node-version-file: .node-version
+      - uses: helm/kind-action@v1.12.0
+        with:
+          version: v0.30.0
+          kubectl_version: v1.34.0
+          node_image: kindest/node:v1.34.0@sha256:7416a61b42b1662ca6ca89f02028ac133a309a2a30ba309614e8ec94d976dc5a
+      - run: npm ci --no-audit --no-fund && npm pack && npm install -g ./porpoise-*.tgz
+      - run: porpoise install
+      - name: Create a backup store
+        run: |
+          kubectl apply -f - <<EOF
+          apiVersion: v1
+          kind: PersistentVolumeClaim
+          metadata: { name: backups }
+          spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 10Gi } } }
+          ---
+          apiVersion: porpoise.dev/v1
+          kind: MySQLBackupStore
+          metadata: { name: backups }
+          spec: { pvc: { claimName: backups } }
+          EOF
+      # The volumes of kind's StorageClass are directories, which cannot be expanded.
+      - run: porpoise doctor --acceptance --storage-class=standard --store=default/backups --skip=expansion
+      - if: failure()
+        run: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher --tail=2000
   docs:
     runs-on: ubuntu-24.04
     timeout-minutes: 10

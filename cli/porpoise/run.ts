@@ -5,11 +5,20 @@ import { INSTALLER_PROGRAM, buildInstallerCommands } from "./commands";
 
 /** Runs one `porpoise` command line and returns its exit code. */
 export function runInstallerCli(line: readonly string[], product: InstallableRelease): Promise<number> {
+  // Ctrl-C also ends a reader such as `tee`. Progress that cannot be written must not prevent a cleanup.
+  process.stderr.on("error", () => undefined);
   const world = createCliHost(INSTALLER_PROGRAM, buildInstallerCommands(product));
   return runCommandLine(line, {
     ...world,
-    // Hide change plans, which admission returns even for the dry run that tests the webhooks.
-    connect: (common, warned) =>
-      world.connect(common, (text) => (text.startsWith("plan: ") ? undefined : warned(text))),
+    connect: (common, warned) => world.connect(common, hideChangePlans(warned)),
   });
+}
+
+/** Admission returns a plan even for a dry run. A long line continues in warnings that start with an ellipsis. */
+function hideChangePlans(warned: (text: string) => void): (text: string) => void {
+  let isPlan = false;
+  return (text) => {
+    if (!text.startsWith("… ")) isPlan = text.startsWith("plan: ");
+    if (!isPlan) warned(text);
+  };
 }

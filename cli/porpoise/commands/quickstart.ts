@@ -1,25 +1,14 @@
 import { formatTextTable } from "../../plugin/framework/output";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
-import { LABEL } from "../../../api/kinds/labels";
-import { API_VERSION, resourceNames } from "../../../api/kinds/names";
-import { toObjectRef, type KubeObject, type Pod } from "../../../lib/kube/objects";
+import { API_VERSION } from "../../../api/kinds/names";
+import { toObjectRef } from "../../../lib/kube/objects";
 import { buildNonRootBinding } from "../../install/openshift";
 import { getClusterCreationProgress } from "../../plugin/actions/clusters";
 import { waitForCompletion } from "../../plugin/actions/waitForCompletion";
-import {
-  buildFailedProgress,
-  buildRunningProgress,
-  buildSucceededProgress,
-} from "../../plugin/actions/progress";
 import { CLI_EXIT_CODES, CliError } from "../../plugin/framework/errors";
 import type { FlagDefinitions } from "../../plugin/framework/flags";
-import {
-  defineCommand,
-  type CliKubeClient,
-  type CommandInvocation,
-  type CliCommand,
-} from "../../plugin/framework/command";
+import { defineCommand, type CommandInvocation, type CliCommand } from "../../plugin/framework/command";
 import { fetchInstalledRelease, formatOperatorRelease } from "../installation/release";
 import type { InstallableRelease } from "../product";
 import { QUICKSTART_INSTANCE_REQUESTS } from "../quickstart/capacity";
@@ -29,20 +18,13 @@ import {
   findQuickstartBlocker,
   describeNodeCountLimitation,
 } from "../quickstart/checks";
-import {
-  parseAcknowledgedRows,
-  QUICKSTART_CLUSTER_NAME,
-  QUICKSTART_CLIENT_CONTAINER,
-  describeLostRows,
-  buildQuickstartReaderPod,
-  buildQuickstartWriterPod,
-} from "../quickstart/clients";
+import { QUICKSTART_CLUSTER_NAME } from "../quickstart/clients";
 import {
   checkNodeCapacity,
   describeKubernetesCluster,
   inspectKubernetesCluster,
 } from "../quickstart/inspect";
-import { measureFailover, killMysqldInPod, deletePrimaryPod } from "../quickstart/failures";
+import { runFailoverTest } from "../quickstart/failoverTest";
 import { overrideEnvWithFlags, parseInstallSettings, INSTALL_FLAGS } from "../settings";
 import { installOperator } from "./install";
 
@@ -97,16 +79,10 @@ async function run(call: QuickstartCall, product: InstallableRelease): Promise<n
   });
   if (!created) return CLI_EXIT_CODES.interrupted;
   print(created.result);
-  const image = await getMysqlImage(api);
-  const writers = buildQuickstartWriterPod(image);
-  try {
-    await recreatePod(api, writers);
-    await waitForFirstWrite(call, writers);
-    print(`The first write was acknowledged ${seconds()} after the start`);
-    await demonstrateFailovers(call, api, writers);
-  } finally {
-    await api.delete(toObjectRef(writers));
-  }
+  await runFailoverTest(call, QUICKSTART_NAMESPACE, {
+    print,
+    onFirstWrite: () => print(`The first write was acknowledged ${seconds()} after the start`),
+  });
   formatNextSteps().forEach(print);
   return CLI_EXIT_CODES.done;
 }
@@ -134,115 +110,6 @@ async function prepareKubernetes(call: QuickstartCall, product: InstallableRelea
   const labels = { [QUICKSTART_NAMESPACE_LABEL]: "true" };
   await api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: QUICKSTART_NAMESPACE, labels } });
   if (openshift) await api.apply(buildNonRootBinding(QUICKSTART_NAMESPACE));
-}
-
-/** Returns the image of the MySQL container, which the nodes have already pulled. */
-async function getMysqlImage(api: CliKubeClient): Promise<string> {
-  const name = resourceNames.pod(resourceNames.instance(QUICKSTART_CLUSTER_NAME, 0));
-  const pod = await api.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace: QUICKSTART_NAMESPACE, name });
-  const image = pod?.spec?.containers.find((one) => one.name === "mysql")?.image;
-  if (image === undefined) throw new CliError(`pod ${name} not found in namespace ${QUICKSTART_NAMESPACE}`);
-  return image;
-}
-
-/** Replaces any pod left over from an earlier run. */
-async function recreatePod(api: CliKubeClient, pod: Pod): Promise<void> {
-  await api.delete(toObjectRef(pod));
-  for (let tries = 0; !(await api.create(pod)); tries++) {
-    if (tries > 60)
-      throw new CliError(
-        `pod ${pod.metadata.name} from an earlier run is still terminating; try again when it is gone`,
-      );
-    await new Promise((wake) => setTimeout(wake, 500));
-  }
-}
-
-async function readPodLog(api: CliKubeClient, pod: KubeObject): Promise<string[]> {
-  const lines: string[] = [];
-  await api.log(
-    toObjectRef(pod),
-    { container: QUICKSTART_CLIENT_CONTAINER },
-    { line: (line) => void lines.push(line) },
-  );
-  return lines;
-}
-
-async function waitForFirstWrite(call: QuickstartCall, pod: Pod): Promise<void> {
-  const { api } = await call.connect();
-  const untilMs = call.world.nowMs() + READY_TIMEOUT_MS;
-  while (parseAcknowledgedRows(await readPodLog(api, pod).catch(() => [])).length === 0) {
-    if (call.world.signal.aborted || call.world.nowMs() > untilMs)
-      throw new CliError(`no write was acknowledged: see kubectl -n ${QUICKSTART_NAMESPACE} describe pods`);
-    await call.world.pause(250);
-  }
-}
-
-async function demonstrateFailovers(call: QuickstartCall, api: CliKubeClient, writers: Pod): Promise<void> {
-  const print = (line: string): void => call.output.printLines([line]);
-  const ref = {
-    apiVersion: API_VERSION,
-    kind: MYSQLCLUSTER_KIND,
-    namespace: QUICKSTART_NAMESPACE,
-    name: QUICKSTART_CLUSTER_NAME,
-  };
-  const watched = {
-    getCluster: async () => {
-      const found = await api.get<MySQLCluster>(ref);
-      if (!found)
-        throw new CliError(
-          `MySQLCluster ${QUICKSTART_NAMESPACE}/${QUICKSTART_CLUSTER_NAME} was deleted during the quickstart`,
-        );
-      return found;
-    },
-    readWriterLog: () => readPodLog(api, writers),
-  };
-  const plain = { ...call, switches: {} } as CommandInvocation;
-  for (const [title, fault] of [
-    ["Killed mysqld on the primary", killMysqldInPod],
-    ["Deleted the primary's pod", deletePrimaryPod],
-  ] as const) {
-    const { from, to, downtimeMs, recoveryMs } = await measureFailover(plain, fault, watched);
-    const recoverySeconds = (recoveryMs / 1_000).toFixed(0);
-    print(
-      `${title}: ${from} -> ${to}, ${downtimeMs} ms of write downtime, fully recovered after ${recoverySeconds} s`,
-    );
-  }
-  await verifyRows(call, api, writers);
-}
-
-/** @throws CliError unless every instance has every acknowledged row */
-async function verifyRows(call: QuickstartCall, api: CliKubeClient, writers: Pod): Promise<void> {
-  const rows = parseAcknowledgedRows(await readPodLog(api, writers));
-  const labels = { [LABEL.cluster]: QUICKSTART_CLUSTER_NAME, [LABEL.component]: "instance" };
-  const pods = await api.list<Pod>({
-    apiVersion: "v1",
-    kind: "Pod",
-    namespace: QUICKSTART_NAMESPACE,
-    labels,
-  });
-  if (pods.length === 0)
-    throw new CliError(`cannot verify the data: cluster ${QUICKSTART_CLUSTER_NAME} has no instance pods`);
-  const hosts = Object.fromEntries(
-    pods.map(({ metadata, status }) => [metadata.name.replace(/-0$/, ""), status?.podIP ?? ""]),
-  );
-  const readers = buildQuickstartReaderPod(await getMysqlImage(api), hosts);
-  await recreatePod(api, readers);
-  try {
-    const progressOf = ({ status }: Pod) => {
-      if (status?.phase === "Succeeded") return buildSucceededProgress("read");
-      return status?.phase === "Failed"
-        ? buildFailedProgress("failed to read the rows from the instances")
-        : buildRunningProgress("Verifying the rows on all instances");
-    };
-    await waitForCompletion(call, readers, { getProgress: progressOf, limitMs: 120_000 });
-    const lost = describeLostRows(rows, await readPodLog(api, readers));
-    if (lost.length > 0) throw new CliError(`acknowledged rows are missing: ${lost.join(", ")}`);
-    call.output.printLines([
-      `No data was lost: all ${rows.length} acknowledged rows were found on ${pods.length} of ${pods.length} instances`,
-    ]);
-  } finally {
-    await api.delete(toObjectRef(readers));
-  }
 }
 
 const formatNextSteps = (): string[] => [

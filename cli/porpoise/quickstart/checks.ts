@@ -78,7 +78,7 @@ function checkNodes({ nodes }: KubernetesClusterInfo, addsNodes: boolean): strin
 }
 
 /** Other provisioners are trusted, because they need not have a CSIDriver object. */
-function findMissingCsiDriver(provisioner = "", installed: readonly string[]): string | undefined {
+export function findMissingCsiDriver(provisioner = "", installed: readonly string[]): string | undefined {
   const [, driver] =
     Object.entries(CSI_DRIVER_BY_PROVISIONER).find((names) => names.includes(provisioner)) ?? [];
   return driver === undefined || installed.includes(driver) ? undefined : driver;

@@ -29,9 +29,10 @@ test("only acknowledged rows that are missing from an instance count as lost", (
 });
 
 test("the quickstart's client pods are unprivileged and run valid shell scripts", () => {
+  const settings = { namespace: "demo", image: "mysql:9.7" };
   for (const pod of [
-    buildQuickstartWriterPod("mysql:9.7"),
-    buildQuickstartReaderPod("mysql:9.7", { "shop-0": "10.0.0.1" }),
+    buildQuickstartWriterPod(settings),
+    buildQuickstartReaderPod(settings, { "shop-0": "10.0.0.1" }),
   ]) {
     const { securityContext, containers, automountServiceAccountToken } = pod.spec ?? {};
     expect(securityContext?.runAsNonRoot).toBe(true);

@@ -2,11 +2,11 @@
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
+import { getConditionMessage } from "../../plugin/actions/progress";
 import { CliError } from "../../plugin/framework/errors";
-import { buildKubectlConnectionFlags, captureKubectlOutput } from "../../plugin/framework/kubectl";
 import type { CommandInvocation } from "../../plugin/framework/command";
-import { QUICKSTART_NAMESPACE } from "./checks";
 import { parseAcknowledgedRows, computeWriteDowntimeMs, type AcknowledgedRow } from "./clients";
+import { execInMysqlContainer, type PodName } from "./pods";
 
 /** Uses the Node.js that every MySQL pod has, because the image may not include `kill`. */
 const KILL_MYSQLD_SCRIPT = `const fs = require("node:fs");
@@ -22,23 +22,16 @@ export interface FailoverMeasurement {
   readonly recoveryMs: number;
 }
 
-type Fault = (call: CommandInvocation, pod: string) => Promise<void>;
+type Fault = (call: CommandInvocation, pod: PodName) => Promise<void>;
 
 /** Simulates a crash through `kubectl exec`. */
 export const killMysqldInPod: Fault = async (call, pod) => {
-  const command = ["exec", pod, "-c", "mysql", "--", `${POD_PATHS.bin}/node`, "-e", KILL_MYSQLD_SCRIPT];
-  const flags = await buildKubectlConnectionFlags(call);
-  const { code, err } = await captureKubectlOutput(
-    call.world,
-    [...flags, "-n", QUICKSTART_NAMESPACE, ...command],
-    "",
-  );
-  if (code !== 0) throw new CliError(`failed to kill mysqld in pod ${pod}: ${err.trim()}`);
+  await execInMysqlContainer(call, pod, [`${POD_PATHS.bin}/node`, "-e", KILL_MYSQLD_SCRIPT]);
 };
 
-export const deletePrimaryPod: Fault = async ({ connect }, name) => {
+export const deletePrimaryPod: Fault = async ({ connect }, pod) => {
   const { api } = await connect();
-  await api.delete({ apiVersion: "v1", kind: "Pod", namespace: QUICKSTART_NAMESPACE, name });
+  await api.delete({ apiVersion: "v1", kind: "Pod", ...pod });
 };
 
 interface FailoverProbes {
@@ -54,10 +47,10 @@ export async function measureFailover(
   { getCluster: cluster, readWriterLog: written }: FailoverProbes,
 ): Promise<FailoverMeasurement> {
   const { world } = call;
-  const { primary = "", term = 0 } = (await cluster()).status ?? {};
+  const { metadata, status: { primary = "", term = 0 } = {} } = await cluster();
   const before = parseAcknowledgedRows(await written()).length;
   const sinceMs = world.nowMs();
-  await fault(call, resourceNames.pod(primary));
+  await fault(call, { namespace: metadata.namespace, name: resourceNames.pod(primary) });
   for (;;) {
     await world.pause(500);
     const { status = {} } = await cluster();
@@ -72,7 +65,7 @@ export async function measureFailover(
       };
     if (world.signal.aborted || world.nowMs() - sinceMs > RECOVERY_TIMEOUT_MS)
       throw new CliError(
-        `the cluster did not recover within ${RECOVERY_TIMEOUT_MS / 1_000} s of losing ${primary}; see kubectl porpoise status shop -n ${QUICKSTART_NAMESPACE}`,
+        `the cluster did not recover within ${RECOVERY_TIMEOUT_MS / 1_000} s of losing ${primary}. Its status is: ${getConditionMessage(status, "Ready")}`,
       );
   }
 }

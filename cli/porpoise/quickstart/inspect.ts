@@ -80,9 +80,12 @@ function readNodeInfo({ metadata, spec, status }: V1Node & KubeObject): Kubernet
   };
 }
 
+/** "Kubernetes v1.33.1, 3 nodes" */
+export const describeKubernetesNodes = ({ version, nodes }: KubernetesClusterInfo): string =>
+  `Kubernetes ${version}, ${formatCount(nodes.filter(({ takesPods }) => takesPods).length, "node")}`;
+
 /** "Kubernetes v1.33.1, 3 nodes, StorageClass standard" */
-export function describeKubernetesCluster({ version, nodes, storageClasses }: KubernetesClusterInfo): string {
-  const schedulable = nodes.filter(({ takesPods }) => takesPods).length;
-  const storage = storageClasses.find(({ isDefault }) => isDefault)?.name;
-  return `Kubernetes ${version}, ${formatCount(schedulable, "node")}, StorageClass ${storage}`;
+export function describeKubernetesCluster(facts: KubernetesClusterInfo): string {
+  const storage = facts.storageClasses.find(({ isDefault }) => isDefault)?.name;
+  return `${describeKubernetesNodes(facts)}, StorageClass ${storage}`;
 }

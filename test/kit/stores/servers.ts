@@ -49,10 +49,14 @@ export const DISABLE_CLOUD_METADATA_ENV = {
   GCE_METADATA_HOST: "127.0.0.1:1",
 } as const;
 
-/** Serves a directory with versitygw. `tls` gives the certificate and key paths for HTTPS. */
+/**
+ * Serves a directory with versitygw. `tls` gives the certificate and key paths for HTTPS. Pods can connect if
+ * `host` is the address of the sandbox's bridge.
+ */
 export async function startS3Server(
   directory: string,
   tls?: { readonly certificate: string; readonly key: string },
+  host = "127.0.0.1",
 ): Promise<ObjectStoreServer> {
   const command = await buildGoTestTool("versitygw");
   const [port = 0] = await findFreePorts(1);
@@ -69,21 +73,22 @@ export async function startS3Server(
       command,
       "--quiet",
       "--port",
-      `127.0.0.1:${port}`,
+      `${host}:${port}`,
       ...certificate,
       "posix",
       join(directory, "data"),
     ],
     env: { ROOT_ACCESS_KEY: TEST_STORE_CREDENTIALS.id, ROOT_SECRET_KEY: TEST_STORE_CREDENTIALS.key },
   });
-  return waitForServer(child, port, (at) => ({
+  const configAt: ServerConfigBuilder = (at) => ({
     kind: "s3",
     bucket: TEST_BUCKET_NAME,
     prefix: "team/shop",
-    endpoint: `${tls ? "https" : "http"}://127.0.0.1:${at}`,
+    endpoint: `${tls ? "https" : "http"}://${host}:${at}`,
     pathStyle: true,
     credentials,
-  }));
+  });
+  return waitForServer(child, port, configAt, host);
 }
 
 const MINIO_VERSION = "2025.01.20.14.49.07";
@@ -212,18 +217,21 @@ export function writeMountedSecret(
   return folder;
 }
 
+type ServerConfigBuilder = (port: number) => ReturnType<ObjectStoreServer["config"]>;
+
 async function waitForServer(
   child: BackgroundProcess,
   port: number,
-  configAt: (port: number) => ReturnType<ObjectStoreServer["config"]>,
+  configAt: ServerConfigBuilder,
+  host?: string,
 ): Promise<ObjectStoreServer> {
-  await waitForProcessReady(child, STARTUP_TIMEOUT_MS, () => acceptsConnections(port));
+  await waitForProcessReady(child, STARTUP_TIMEOUT_MS, () => acceptsConnections(port, host));
   return { port, child, config: (at = port) => configAt(at) };
 }
 
-export const acceptsConnections = (port: number): Promise<boolean> =>
+export const acceptsConnections = (port: number, host = "127.0.0.1"): Promise<boolean> =>
   new Promise((resolve) => {
-    const socket = connect(port, "127.0.0.1");
+    const socket = connect(port, host);
     socket.once("connect", () => resolve(true)).once("error", () => resolve(false));
     socket.once("connect", () => socket.destroy());
   });
