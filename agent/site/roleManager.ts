@@ -312,7 +312,7 @@ export class SiteRoleManager {
     const { backlog = 0 } = this.channelManager.channel ?? {};
     if (backlog > 0 && !ignoresBacklog) return backlog;
     await this.channelManager.removeChannel();
-    if (row.former === EXTERNAL_SERVER_ID) await this.grantNewDatabases();
+    await this.grantNewDatabases(row);
     // Only on a replica cluster are the GTIDs that the other cluster is missing known to change no data.
     const gtids =
       phase === "follows"
@@ -324,8 +324,9 @@ export class SiteRoleManager {
     return 0;
   }
 
-  /** A rejected grant must not prolong the downtime. */
-  private async grantNewDatabases(): Promise<void> {
+  /** Completes a migration. A rejected grant must not prolong the downtime. */
+  private async grantNewDatabases({ former }: WriterHistoryRow): Promise<void> {
+    if (former !== EXTERNAL_SERVER_ID) return;
     const { secrets, log } = this.server.options;
     const { app } = await secrets();
     if (!app) return;

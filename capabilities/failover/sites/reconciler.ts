@@ -20,6 +20,12 @@ export const replicationLinkReconciler: Reconciler = {
       verbs: MANAGED_RESOURCE_VERBS,
       why: "runs the replication link of each replica cluster, and deletes it when the cluster is stopped or is no longer a replica",
     },
+    {
+      apiVersion: "batch/v1",
+      kinds: ["Job"],
+      verbs: ["create", "delete"],
+      why: "watches the source of a migration for writes after the cutover, until the cluster is stopped",
+    },
   ],
   serves: [SERVICE_DEFINITIONS.link],
   reconcile: async (context) => ({
