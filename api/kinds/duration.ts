@@ -1,5 +1,7 @@
 /** A duration is one or more integers, each followed by ms, s, m, h or d: 10s, 1h30m, 5 m. */
 
+import { formatCount } from "../../lib/formatCount";
+
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 const PART = /(\d+) ?(ms|s|m|h|d) ?/g;
@@ -24,6 +26,22 @@ export function formatApproximateDuration(seconds: number): string {
   if (seconds < 90) return `${Math.max(1, Math.round(seconds))} s`;
   return seconds < 5_400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
 }
+
+const SPELLED_UNITS = [
+  ["day", 86_400_000, Infinity],
+  ["hour", 3_600_000, 24],
+  ["minute", 60_000, 60],
+  ["second", 1_000, 60],
+] as const;
+
+/** Spells out the two largest units of a duration of at least one second: "6 minutes", "6 days 22 hours". */
+export const spellDuration = (milliseconds: number): string =>
+  SPELLED_UNITS.flatMap(([unit, size, perNextUnit]) => {
+    const count = Math.floor(milliseconds / size) % perNextUnit;
+    return count === 0 ? [] : [formatCount(count, unit)];
+  })
+    .slice(0, 2)
+    .join(" ");
 
 /** Uses the largest unit that gives an integer: "150ms", "10s", "2m". Negative values become zero. */
 export function formatDuration(milliseconds: number): string {

@@ -89,6 +89,15 @@ export function toBareOptionName(key: string): string {
   return canonicaliseOptionName(key).replace(/^loose_/, "");
 }
 
+/** Finds an option in a map whose keys may have any spelling. `name` is the bare name. */
+export function findOptionEntry(
+  options: Readonly<Record<string, unknown>> | undefined,
+  name: string,
+): { readonly key: string; readonly value: string } | undefined {
+  const found = Object.entries(options ?? {}).find(([key]) => toBareOptionName(key) === name);
+  return found && { key: found[0], value: String(found[1]).trim() };
+}
+
 /**
  * The only option of the Group Replication plugin that users may set. The generated lists omit it, because
  * other topologies do not load the plugin.

@@ -3,6 +3,7 @@
  * the controller share these functions (plan.ts).
  */
 import { MYSQL_ADMIN_PORT } from "../wire/agent";
+import { getCollationCharset } from "../mysql/characterSets";
 import { getEnforcedConfigValue } from "../mysql/enforcedOptions";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { canonicaliseOptionName, findMysqlOptionInfo, toBareOptionName } from "../mysql/options";
@@ -116,10 +117,6 @@ export function computeEffectiveOptions(
 function deriveCharacterSetOption({ collation_server: collation }: MyCnfOptions): MyCnfOptions {
   return collation === undefined ? {} : { character_set_server: getCollationCharset(collation) };
 }
-
-/** For example, returns utf8mb4 for utf8mb4_bin. */
-export const getCollationCharset = (collation: string): string =>
-  (collation.toLowerCase().split("_")[0] ?? "").replace(/^utf8$/, "utf8mb3");
 
 /** Formats a value for my.cnf: a boolean as ON or OFF, and a percentage of memory in bytes. */
 export function renderOptionValue(name: string, value: unknown, memoryBytes: number): string {

@@ -63,6 +63,7 @@ test("the table in docs/changes.md lists exactly the kinds of plan line that adm
     "webhooks/mysqlcluster/cloneEstimate.ts",
     "webhooks/mysqlcluster/downtime.ts",
     "webhooks/mysqlcluster/restartTiming.ts",
+    "webhooks/mysqlcluster/maintenance.ts",
     "webhooks/mysqlcluster/planFormat.ts",
   ];
   const code = files.map((file) => readFileSync(join(ROOT, file), "utf8"));

@@ -9,6 +9,8 @@ import {
   type BackupAdmissionFacts,
 } from "../common/backupFields";
 import { estimateBackupDuration } from "../common/backupDuration";
+import { warnShortBackupPeriods } from "../common/backupRetention";
+import { findNewProblems } from "../common/newProblems";
 import {
   restrictToAllowedNamespaces,
   warnMissingCluster,
@@ -30,6 +32,7 @@ export const BACKUP_ADMISSION_RULES: readonly AdmissionRule<MySQLBackup, BackupA
   warnMissingStore,
   warnRetainedScratchVolumes,
   rejectCustomPath,
+  (change) => findNewProblems(({ spec }) => warnShortBackupPeriods(["spec"], spec), change),
   ({ next, previous, facts }) => (previous ? [] : estimateBackupDuration(next.spec, facts.cluster)),
 ];
 

@@ -17,6 +17,7 @@ import {
 } from "../common/cluster";
 import { validateBackupScheduleTimes } from "./cron";
 import { validateRestoreTest } from "./restoreTest";
+import { reviewRetention } from "./retention";
 
 /** Messages are shown in this order. */
 export const SCHEDULE_ADMISSION_RULES: readonly AdmissionRule<MySQLBackupSchedule, BackupAdmissionFacts>[] = [
@@ -56,7 +57,7 @@ export const backupScheduleAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLBackupSchedule, BackupAdmissionFacts>({
     hasFinalizer: false,
     isAct: false,
-    rules: SCHEDULE_ADMISSION_RULES,
+    rules: [...SCHEDULE_ADMISSION_RULES, reviewRetention],
     readFacts: readBackupFacts,
     deletion: async (schedule) => describeScheduleDeletion(schedule),
   }),

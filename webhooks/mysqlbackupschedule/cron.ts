@@ -6,6 +6,7 @@ import { validateCronSchedule, computeShortestRunIntervalMs } from "../../api/ki
 import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
 import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import type { AdmissionChange } from "../common/admission";
+import { warnDayOrWeekday } from "../common/cronAdvice";
 
 const SCHEDULE = ["spec", "schedule"];
 const REMEDY = {
@@ -48,10 +49,7 @@ function warnSuspiciousSchedule(spec: MySQLBackupSchedule["spec"]): ValidationPr
     intervalMs < MIN_SENSIBLE_INTERVAL_MS
       ? [createAdvice(SCHEDULE, formatFrequencyWarning(schedule, intervalMs))]
       : [];
-  const [, , day = "*", , weekday = "*"] = schedule.trim().split(/ +/);
-  const isEither = ![day, weekday].some((one) => one.startsWith("*"));
-  const either = `${schedule} runs when either the day of month (${day}) or the weekday (${weekday}) matches. Set one of them to *.`;
-  return [...often, ...(isEither ? [createAdvice(SCHEDULE, either)] : [])];
+  return [...often, ...warnDayOrWeekday(SCHEDULE, schedule)];
 }
 
 function formatFrequencyWarning(schedule: string, intervalMs: number): string {

@@ -6,6 +6,7 @@ import { getRestoreTestTimes } from "../../api/kinds/restoreTest";
 import { checkCrossNamespaceRequests, type PrivilegedRequest } from "../../api/mysql/crossNamespacePolicy";
 import type { AdmissionChange } from "../common/admission";
 import type { ReferencedClusterFacts } from "../common/cluster";
+import { warnDayOrWeekday } from "../common/cronAdvice";
 
 const FIELD = ["spec", "restoreTest"];
 const SCHEDULE = [...FIELD, "schedule"];
@@ -45,6 +46,7 @@ function reviewTimes(schedule: string): ValidationProblem[] {
   if (intervalMs < MIN_SENSIBLE_INTERVAL_MS)
     return [createAdvice(SCHEDULE, `${schedule} downloads a whole backup more than once an hour. ${REMEDY}`)];
   return [
+    ...warnDayOrWeekday(SCHEDULE, schedule),
     createPlanEntry(FIELD, "test restores: each test downloads the latest backup onto a temporary volume"),
   ];
 }

@@ -4,6 +4,8 @@ import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api
 import { formatStoreUrl } from "../../api/kinds/storeLocation";
 import { needsSpecValidation, type AdmissionHandlers } from "../common/admission";
 import { warnGitOpsConflicts } from "../common/fieldManagers";
+import { validateNamespaceNames, validateStoreNames } from "../common/names";
+import { findNewProblems } from "../common/newProblems";
 
 /** The object only names a location, so deleting it deletes no data. */
 export function describeStoreDeletion({ metadata, spec }: MySQLBackupStore): ValidationProblem[] {
@@ -25,12 +27,24 @@ function warnNfsPodSecurity({ spec }: MySQLBackupStore): ValidationProblem[] {
   ];
 }
 
+const validateNames = ({ spec }: MySQLBackupStore): ValidationProblem[] => [
+  ...validateStoreNames(["spec"], spec),
+  ...validateNamespaceNames(["spec", "allowedNamespaces"], spec.allowedNamespaces),
+];
+
 export const backupStoreAdmission: AdmissionHandlers = {
   guardsMetadata: false,
   defaults: () => ({}),
   review: async (next, previous) =>
     needsSpecValidation(next, previous)
-      ? [...warnGitOpsConflicts(next, previous), ...warnNfsPodSecurity(next as MySQLBackupStore)]
+      ? [
+          ...warnGitOpsConflicts(next, previous),
+          ...findNewProblems(validateNames, {
+            next: next as MySQLBackupStore,
+            previous: previous as MySQLBackupStore | undefined,
+          }),
+          ...warnNfsPodSecurity(next as MySQLBackupStore),
+        ]
       : [],
   reviewDeletion: async (object) => describeStoreDeletion(object as MySQLBackupStore),
 };

@@ -12,13 +12,15 @@ const on: MySQLClusterSpec = { backup: { stores: [main, away] } };
 const withArchive = (archive: NonNullable<MySQLClusterSpec["backup"]>["archive"]): MySQLClusterSpec => ({
   backup: { ...on.backup, archive },
 });
-const ARCHIVING_STARTS =
-  "plan: binary logs are archived to main every 30s; point-in-time recovery covers the last 7d";
+const ARCHIVING_STARTS = [
+  "plan: binary logs are archived to main every 30s and kept for 7d",
+  "plan: nothing can be restored until a MySQLBackup or MySQLBackupSchedule has taken a backup",
+];
 
 test.each<[string, MySQLClusterSpec | undefined, MySQLClusterSpec, readonly string[]]>([
   ["a cluster without a store", undefined, {}, []],
-  ["a new cluster with a store", undefined, on, [ARCHIVING_STARTS]],
-  ["adding the first store", {}, on, [ARCHIVING_STARTS]],
+  ["a new cluster with a store", undefined, on, ARCHIVING_STARTS],
+  ["adding the first store", {}, on, ARCHIVING_STARTS],
   ["an unrelated change", on, { ...on, instances: 5 }, []],
   [
     "disabling the archive",

@@ -14,6 +14,7 @@ import type { ClusterStoreEntry } from "../../api/kinds/storeLocation";
 import type { ClusterAdmissionChange } from "./rule";
 
 const PATH: FieldPath = ["spec", "backup", "archive"];
+const NO_BACKUP_YET = "nothing can be restored until a MySQLBackup or MySQLBackupSchedule has taken a backup";
 
 export const reviewArchiveChange = ({ next, previous }: ClusterAdmissionChange): ValidationProblem[] => [
   ...describeArchiveChange(next, previous),
@@ -43,15 +44,7 @@ function describeArchiveChange(next: MySQLCluster, previous: MySQLCluster | unde
     return before ? [createPlanEntry(PATH, `binary logs are no longer archived; ${stays}`)] : [];
   }
   const keep = formatDuration(after.keepMs);
-  if (!before) {
-    const every = formatDuration(after.intervalMs);
-    return [
-      createPlanEntry(
-        PATH,
-        `binary logs are archived to ${to} every ${every}; point-in-time recovery covers the last ${keep}`,
-      ),
-    ];
-  }
+  if (!before) return describeArchiveStart(after, previous ?? next);
   const moved = hasSpecValueChanged(before.store, after.store);
   const shorter = after.keepMs < before.keepMs;
   return [
@@ -67,6 +60,17 @@ function describeArchiveChange(next: MySQLCluster, previous: MySQLCluster | unde
       ? [createPlanEntry(PATH, `binary logs older than ${keep} are permanently deleted from the archive`)]
       : []),
   ];
+}
+
+function describeArchiveStart(
+  { store, intervalMs, keepMs }: ResolvedArchive,
+  { status }: MySQLCluster,
+): ValidationProblem[] {
+  const to = store?.name ?? "the backup store";
+  return [
+    `binary logs are archived to ${to} every ${formatDuration(intervalMs)} and kept for ${formatDuration(keepMs)}`,
+    ...(status?.backup?.last === undefined ? [NO_BACKUP_YET] : []),
+  ].map((line) => createPlanEntry(PATH, line));
 }
 
 /** mysqld purges binary logs by age, so they must be archived well before they expire. */

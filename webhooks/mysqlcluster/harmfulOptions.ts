@@ -2,7 +2,13 @@
  * Rejects values that MySQL accepts but that break a cluster, for example because no member could become the
  * primary or no replica could connect. `make test-sweep` searches for such values.
  */
-import { getCollationCharset } from "../../api/plan/effectiveOptions";
+import {
+  belongsToCharset,
+  isKnownCharset,
+  isKnownCollation,
+  suggestCharset,
+  suggestCollation,
+} from "../../api/mysql/characterSets";
 import { toBareOptionName } from "../../api/mysql/options";
 import { getSeriesFeatures, type MysqlSeries } from "../../api/mysql/series";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
@@ -12,7 +18,7 @@ interface HarmfulValueRule {
   /** `getOption` returns the value of another option, by its unprefixed name. */
   readonly isHarmful: (value: string, getOption: (name: string) => string, series: MysqlSeries) => boolean;
   readonly what: string;
-  readonly remedy: string;
+  readonly remedy: string | ((value: string) => string);
 }
 
 const isOn = (value: string): boolean => /^(on|1|true)$/i.test(value);
@@ -105,12 +111,22 @@ const HARMFUL_VALUE_RULES: readonly HarmfulValueRule[] = [
     remedy: "Set TLS_AES_256_GCM_SHA384 or TLS_AES_128_GCM_SHA256.",
   },
   {
+    name: /^character_set_(server|filesystem)$/,
+    isHarmful: (value) => !isKnownCharset(value),
+    what: "is not a MySQL character set",
+    remedy: suggestCharset,
+  },
+  {
+    name: /^collation_server$/,
+    isHarmful: (value) => !isKnownCollation(value),
+    what: "is not a MySQL collation",
+    remedy: suggestCollation,
+  },
+  {
     name: /^collation_server$/,
     isHarmful: (value, getOption) => {
-      const characterSet = getOption("character_set_server")
-        .toLowerCase()
-        .replace(/^utf8$/, "utf8mb3");
-      return characterSet !== "" && getCollationCharset(value) !== characterSet;
+      const characterSet = getOption("character_set_server");
+      return characterSet !== "" && !belongsToCharset(value, characterSet);
     },
     what: "does not match character_set_server",
     remedy: "Remove one of the two.",
@@ -166,7 +182,9 @@ export function rejectHarmfulOptionValue(
   const harm = HARMFUL_VALUE_RULES.find(
     (one) => one.name.test(name) && one.isHarmful(text, getOption, getSeriesFeatures(version)),
   );
-  return harm === undefined ? [] : [rejectField(path, harm.what, { got: text, remedy: harm.remedy })];
+  if (harm === undefined) return [];
+  const remedy = typeof harm.remedy === "string" ? harm.remedy : harm.remedy(text);
+  return [rejectField(path, harm.what, { got: text, remedy })];
 }
 
 const formatValue = (value: unknown): string =>

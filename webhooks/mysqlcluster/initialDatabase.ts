@@ -1,6 +1,7 @@
 /** Validates the initial database and its owner (spec.bootstrap.init) beyond the schema. */
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
+import { validateCharacterSet } from "../common/characterSets";
 import type { ClusterAdmissionChange } from "./rule";
 
 const AT: FieldPath = ["spec", "bootstrap", "init"];
@@ -11,21 +12,9 @@ export function validateInitialDatabase({ next, previous }: ClusterAdmissionChan
   if (previous !== undefined) return [];
   const reserved = (field: string, got: string): ValidationProblem =>
     rejectField([...AT, field], "is reserved for MySQL or Porpoise", { got, remedy: "Choose another name." });
-  const isMismatched =
-    charset !== undefined && collation !== undefined && !belongsToCharset(collation, charset);
   return [
     ...(isReservedDatabase(database) ? [reserved("database", database)] : []),
     ...(isReservedAccount(owner) ? [reserved("owner", owner)] : []),
-    ...(isMismatched
-      ? [
-          rejectField([...AT, "collation"], `does not match character set ${charset}`, {
-            got: collation,
-            remedy: "Remove the charset or the collation.",
-          }),
-        ]
-      : []),
+    ...validateCharacterSet(AT, { charset, collation }),
   ];
 }
-
-const belongsToCharset = (collation: string, charset: string): boolean =>
-  collation === charset || collation.startsWith(`${charset.replace(/^utf8$/, "utf8mb3")}_`);

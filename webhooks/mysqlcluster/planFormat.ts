@@ -28,6 +28,10 @@ export function formatPlanList({ head, items, glue, tail }: PlanListParts): stri
   return [...lines, line];
 }
 
+/** For example, "2027-01-03 03:00 UTC". */
+export const formatPlanTime = (time: Date): string =>
+  `${time.toISOString().slice(0, 16).replace("T", " ")} UTC`;
+
 export function formatFieldValue(value: unknown): string {
   if (value === undefined) return "default";
   return typeof value === "string" ? value : JSON.stringify(value);

@@ -5,6 +5,7 @@ import { findPlanStep, type ChangePlanStep, type PlanStepOfKind } from "../../ap
 import { isAnyWindowOpen, findNextWindow } from "../../api/plan/windows";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { formatCount } from "../../lib/formatCount";
+import { formatPlanTime } from "./planFormat";
 
 type Spec = DefaultedMySQLClusterSpec;
 
@@ -58,11 +59,16 @@ function describeWindowWait(
   now: Date,
 ): ValidationProblem[] {
   const { windows, restarts } = maintenance ?? {};
-  if (restarts !== "window" || isAnyWindowOpen(windows, now)) return [];
-  const opens = findNextWindow(windows, now)?.from.toISOString().slice(0, 16).replace("T", " ");
-  const when = opens === undefined ? "a window that never opens" : `${opens} UTC`;
+  if (windows === undefined || isAnyWindowOpen(windows, now)) return [];
+  const opens = findNextWindow(windows, now)?.from;
+  const when = opens === undefined ? "a window that never opens" : formatPlanTime(opens);
   const lines = steps.flatMap((step) => {
-    if (step.do === "restart" && !step.byHand) return [`restarts wait for ${when}`];
+    const isRestart = step.do === "restart" && !step.byHand;
+    if (restarts !== "window")
+      return isRestart
+        ? [`restarts begin now, because only maintenance.restarts: window makes them wait for ${when}`]
+        : [];
+    if (isRestart) return [`restarts wait for ${when}`];
     if (changesReadOnly(step)) return [`the change of readOnly waits for ${when}`];
     if (step.do === "exchange") return [`volume replacements wait for ${when}`];
     if (step.do === "remove" && step.switchover)

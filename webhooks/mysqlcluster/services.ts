@@ -32,7 +32,11 @@ export function validateServices({ next, previous }: ClusterAdmissionChange): Va
   ];
 }
 
-function listConfiguredServices({ services, readReplicas = [], proxy }: MySQLClusterSpec): NamedService[] {
+export function listConfiguredServices({
+  services,
+  readReplicas = [],
+  proxy,
+}: MySQLClusterSpec): NamedService[] {
   const one = (path: FieldPath, name: string, given: Fields | undefined): NamedService[] =>
     given === undefined ? [] : [{ ...given, name, path }];
   return [

@@ -2,6 +2,8 @@
 import { hasSpecValueChanged } from "../../api/plan/diff";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { ValidationProblem } from "../../api/kinds/problem";
+import { findNewProblems } from "../common/newProblems";
+import { validateAddresses } from "./addresses";
 import { reviewArchiveChange } from "./archive";
 import { validateBinlogService } from "./binlogService";
 import { validateImageCatalog, validateMaintenanceWindows } from "./catalog";
@@ -13,8 +15,10 @@ import { warnEphemeralStorage, validateEmptyDir } from "./emptyDir";
 import { warnUnencryptedBackups, warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
 import { validateGroupReplication } from "./groupReplication";
 import { warnStatementLogging, validateLogOptionConflicts } from "./logs";
+import { describeMaintenance } from "./maintenance";
 import { validateMemoryLimits } from "./memoryLimit";
 import { validateMonitoring } from "./monitoring";
+import { validateCollationAgainstFiles } from "./optionFiles";
 import { describeClusterChange } from "./plan";
 import { warnShortGracePeriod, validatePodSettings } from "./pod";
 import { validateScaleInQuorum } from "./quorum";
@@ -50,6 +54,7 @@ import { warnAsyncDataLoss, warnEvenVoterCount } from "./topology";
 import { explainSplitPort } from "./splitPort";
 import { validateProxy } from "./proxy";
 import { dropErrorsForRevertedFields } from "./revertedChanges";
+import { warnUnintendedEffects } from "./unintendedEffects";
 import { rejectUnsupportedFields } from "./unsupported";
 import { validateMysqlVersion, warnUnpinnedPatchVersion } from "./version";
 import { validateUntypedScalarFields } from "./scalarFields";
@@ -110,6 +115,13 @@ const RULES: readonly ClusterAdmissionRule[] = [
   rejectUnsupportedFields,
 ];
 
+/** These rules judge only new values. The controller does not know the previous spec, so it cannot repeat them. */
+const WEBHOOK_ONLY_RULES: readonly ClusterAdmissionRule[] = [
+  validateMemoryLimits,
+  validateCollationAgainstFiles,
+  (change) => findNewProblems(validateAddresses, change),
+];
+
 /**
  * Returns all errors and advice. On creation there is no `previous`, and the rules about changes do not
  * apply. The controller also calls this, in case the webhook was down, with the actual cluster as `previous`.
@@ -139,7 +151,9 @@ export function reviewClusterChange(
   const found = specChanged ? validateCluster(next, previous, facts) : [];
   const always = () => validateCluster(next, undefined, facts);
   const problems = dropErrorsForRevertedFields(found, { always, ...(previous && { previous }) });
-  if (specChanged) problems.push(...validateMemoryLimits({ next, previous, facts }));
+  const change = { next, previous, facts };
+  if (specChanged) problems.push(...WEBHOOK_ONLY_RULES.flatMap((rule) => rule(change)));
   if (problems.some(({ severity }) => severity === "error")) return problems;
-  return [...problems, ...describeClusterChange({ next, previous, facts })];
+  const effects = specChanged ? [...describeMaintenance(change), ...warnUnintendedEffects(change)] : [];
+  return [...problems, ...effects, ...describeClusterChange(change)];
 }

@@ -12,6 +12,8 @@ import {
   validateNamespaceAllowed,
   type ReferencedClusterFacts,
 } from "../common/cluster";
+import { validateCharacterSet } from "../common/characterSets";
+import { findNewProblems } from "../common/newProblems";
 import { createCrossNamespaceRule } from "../common/crossNamespace";
 import { validateSingleOwner } from "../common/owner";
 
@@ -90,7 +92,12 @@ function describeDatabaseChange({
   previous,
 }: AdmissionChange<MySQLDatabase, DatabaseAdmissionFacts>): ValidationProblem[] {
   const isDropped = next.spec.ensure === "absent" && previous?.spec.ensure !== "absent";
-  return isDropped ? describeDrop(next) : [];
+  if (isDropped) return describeDrop(next);
+  const { charset, collation = charset } = next.spec;
+  const isChanged = previous && collation !== (previous.spec.collation ?? previous.spec.charset);
+  return isChanged && collation !== undefined
+    ? [createPlanEntry(["spec"], `online: new tables use ${collation}; existing tables are not converted`)]
+    : [];
 }
 
 /** A failed resource may not own its database: it may have failed because the database already existed. */
@@ -105,7 +112,11 @@ export const databaseAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLDatabase, DatabaseAdmissionFacts>({
     hasFinalizer: true,
     isAct: false,
-    rules: [...DATABASE_ADMISSION_RULES, describeDatabaseChange],
+    rules: [
+      ...DATABASE_ADMISSION_RULES,
+      (change) => findNewProblems(({ spec }) => validateCharacterSet(["spec"], spec), change),
+      describeDatabaseChange,
+    ],
     readFacts: async ({ next }, reader) => {
       const cluster = await readReferencedCluster(next, reader);
       return { cluster, siblings: (await listSiblingResources(next, cluster, reader)).found };

@@ -43,6 +43,30 @@ export function warnHostsBehindProxy({
   return [createAdvice(["spec", "hosts"], message)];
 }
 
+/** Advice on settings that lock out the application, or that seem to lock it out and do not. */
+export function warnUnintendedAccess({ spec }: MySQLUser): ValidationProblem[] {
+  const { hosts = MySQLUserDefaults.hosts, limits = {} } = spec;
+  const advice = [
+    hosts.every((host) => /^(localhost|127\.0\.0\.1|::1)$/i.test(host)) &&
+      createAdvice(
+        ["spec", "hosts"],
+        "this account can log in only from inside the MySQL pods. For an application, add % or its network to hosts.",
+      ),
+    spec.require === "x509" &&
+      spec.clientCertificate !== true &&
+      createAdvice(
+        ["spec", "require"],
+        "with require x509, logins fail without a certificate from the cluster's CA. Set clientCertificate: true.",
+      ),
+    limits.connections === 0 &&
+      createAdvice(
+        ["spec", "limits", "connections"],
+        "limits.connections 0 means unlimited. To block logins, set locked: true.",
+      ),
+  ];
+  return advice.filter((one) => one !== false);
+}
+
 /** Returns true if this resource has created an account in MySQL. A rejected resource has not. */
 export const hasCreatedAccount = ({ status }: MySQLUser): boolean => (status?.hosts ?? []).length > 0;
 

@@ -12,11 +12,13 @@ import {
   type ReferencedClusterFacts,
 } from "../common/cluster";
 import { createCrossNamespaceRule } from "../common/crossNamespace";
+import { findNewProblems } from "../common/newProblems";
 import {
   hasCreatedAccount,
   rejectReservedAccountNames,
   validateAccountOwnership,
   warnHostsBehindProxy,
+  warnUnintendedAccess,
 } from "./account";
 import type { UserAdmissionFacts } from "./facts";
 import { validateGrants } from "./grants";
@@ -46,7 +48,11 @@ export const userAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLUser, UserAdmissionFacts>({
     hasFinalizer: true,
     isAct: false,
-    rules: [...USER_ADMISSION_RULES, describeUserChange],
+    rules: [
+      ...USER_ADMISSION_RULES,
+      (change) => findNewProblems(warnUnintendedAccess, change),
+      describeUserChange,
+    ],
     readFacts: async ({ next }, reader) => {
       const cluster = await readReferencedCluster(next, reader);
       return { cluster, siblings: (await listSiblingResources(next, cluster, reader)).found };

@@ -8,10 +8,11 @@ import { LABEL } from "../../../api/kinds/labels";
 import type { MySQLCluster, MysqlOptionValue } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import type { ValidationProblem } from "../../../api/kinds/problem";
+import { belongsToCharset } from "../../../api/mysql/characterSets";
 import { decodeTextFile } from "../../../api/mysql/fileText";
 import { INIT_ONLY_OPTIONS, normaliseInitOnlyValue } from "../../../api/mysql/fixedOptions";
 import { parseOptionFile, type OptionFileEntry } from "../../../api/mysql/optionFile";
-import { toBareOptionName } from "../../../api/mysql/options";
+import { findOptionEntry, toBareOptionName } from "../../../api/mysql/options";
 import { describeOptionPathProblem } from "../../../api/plan/pathOptions";
 import { isRedundantOption } from "../../../api/mysql/redundantOptions";
 import { getMysqlSeriesName } from "../../../api/mysql/versions";
@@ -153,6 +154,7 @@ export function validateOptionFiles(
   for (const name of own) optionsByName.delete(name);
   const refused = new Map([
     ...findUnsuitablePaths(cluster, before, [...optionsByName.values()]),
+    ...findMismatchedCharset(cluster, optionsByName),
     ...findRejectedOptions(rules, cluster, optionsByName),
   ]);
   const redundant = [...refused.keys()].filter(({ name, value }) => isRedundantOption(name, value));
@@ -197,6 +199,17 @@ function findUnsuitablePaths(
     const problem = isInEffect ? undefined : describeOptionPathProblem(one.name, one.value, spec);
     return problem === undefined ? [] : [[one, problem] as const];
   });
+}
+
+/** The rules blame the collation for a mismatch, but `spec.config` takes precedence over a file. */
+function findMismatchedCharset(
+  { spec }: DefaultedCluster,
+  optionsByName: ReadonlyMap<string, LocatedOption>,
+): (readonly [LocatedOption, string])[] {
+  const charset = optionsByName.get("character_set_server");
+  const collation = findOptionEntry(spec.config, "collation_server")?.value;
+  if (!charset || collation === undefined || belongsToCharset(collation, String(charset.value))) return [];
+  return [[charset, `does not match collation_server ${collation} in spec.config. Remove one of the two.`]];
 }
 
 const describeRedundantOptions = (options: readonly LocatedOption[]): string[] =>

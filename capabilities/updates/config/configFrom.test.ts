@@ -111,6 +111,18 @@ test("an option file cannot change lower_case_table_names after initialisation",
   }
 });
 
+test.each([
+  [{ collation_server: "utf8mb4_bin" }, "character_set_server=latin1"],
+  [{ character_set_server: "utf8mb4" }, "collation_server=latin1_bin"],
+])("with %j in spec.config, the line %s of an option file is ignored and reported", async (config, line) => {
+  putTuningConfigMap(line);
+  await w.createReadyCluster({ configFrom: [{ configMap: "tuning" }], config });
+  expect(effective()).toMatchObject({ character_set_server: "utf8mb4" });
+  expect(w.condition("ConfigApplied")).toMatchObject({
+    message: expect.stringContaining(`line 2: ${line.split("=")[0]} does not match`),
+  });
+});
+
 const FROM_FILE: MySQLClusterSpec = { configFrom: [{ configMap: "tuning" }] };
 const IN_SPEC: MySQLClusterSpec = { config: { lower_case_table_names: 1 } };
 const findDenial = (spec: MySQLClusterSpec) =>

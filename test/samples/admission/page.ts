@@ -37,7 +37,7 @@ const CLOSING_SECTIONS = `## When the webhooks are unavailable
   [never modifies another cluster's objects](deletion.md#object-ownership).
 
 A rule that a new release adds does not apply to an existing cluster until its spec changes. Even then, an option that
-has become reserved keeps its value.
+has become reserved keeps its value, and names, addresses and character sets are checked only when they change.
 
 If admission cannot read a related object within two seconds, it skips the checks that need that object. The exception
 is an operation on a cluster in another namespace, which is rejected.
@@ -65,6 +65,7 @@ export function renderAdmissionPage(): string {
     ...renderSection("MySQLRestore", RESTORE_REJECTION_ROWS),
     "## Advice",
     "",
+    "Admission warns about valid settings that have no effect or an unexpected one. The table gives examples.",
     "A response contains at most 20 advice and plan messages. A long message continues on the next line, after `…`.",
     "",
     "| Situation | Message |",

@@ -218,6 +218,22 @@ export const MALFORMED_VALUE_ROWS: readonly AdmissionDocRow[] = [
     what: "a name that points into another namespace",
     says: "spec.tls.secretName: must be a valid Kubernetes name; got ../../web/secrets/tls. Use lowercase letters, digits, dashes and dots.",
   },
+  {
+    what: "a malformed bucket, container, region or key name in a store",
+    says: "spec.backup.stores[0].s3.bucket: is not a bucket name; got s3://shop. Give only the name, such as shop-mysql, and put folders in prefix.",
+  },
+  {
+    what: "a host with a scheme, port or path",
+    says: "spec.tls.sans[0]: is not a host name or IP address; got db.example.com:3306. Remove any scheme, port and path.",
+  },
+  {
+    what: "a malformed client network",
+    says: "spec.services.primary.sourceRanges[0]: is not a network in CIDR notation; got 10.0.0.1. Use a value such as 10.0.0.0/8, or 10.1.2.3/32 for one address.",
+  },
+  {
+    what: "a pattern in a list of namespaces",
+    says: 'spec.trustedNamespaces[0]: is not a namespace name; got team-*. List each namespace by name, or use "*" for all.',
+  },
 ];
 
 export const OPTION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
@@ -260,6 +276,14 @@ export const OPTION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     what: "a change to `lower_case_table_names`",
     says: "spec.config.lower_case_table_names: cannot be changed after creation. Migrate to a new cluster with replicaOf.endpoints, then promote it.",
+  },
+  {
+    what: "an unknown character set, also in `bootstrap.init` or a MySQLDatabase",
+    says: "spec.config.character_set_server: is not a MySQL character set; got utf-8. Use utf8mb4.",
+  },
+  {
+    what: "an unknown collation, in the same places",
+    says: "spec.collation: is not a MySQL collation; got utf8mb4_unicode_cs. Use utf8mb4_unicode_ci.",
   },
 ];
 
@@ -394,6 +418,22 @@ export const ADMISSION_ADVICE_ROWS: readonly AdmissionDocRow[] = [
   {
     what: "an operation timeout above the maximum",
     says: "advice: timeout 999999d is capped at the maximum of 7d.",
+  },
+  {
+    what: "running hours that were meant as a maintenance window",
+    says: "advice: MySQL runs only during maintenance.hours. For a maintenance window, use maintenance.windows.",
+  },
+  {
+    what: "months written as `m`",
+    says: "advice: with keep.for 6m, a backup can be deleted when it is 6 minutes old. m means minutes; for months, write 180d.",
+  },
+  {
+    what: "a disruption budget that does not protect the quorum",
+    says: "advice: node drains may evict 2 of 3 voters at once, which stops writes. Set pdb.maxUnavailable: 1.",
+  },
+  {
+    what: "an option that cancels a TLS setting",
+    says: "advice: config.require_secure_transport overrides tls.required, so clients can connect without TLS. Remove it.",
   },
 ];
 

@@ -34,6 +34,22 @@ export const ADMISSION_WARNING_CASES: readonly AdmissionCase[] = [
     says: "advice: binary logs may be deleted before they are archived. Use an interval of 15m or less.",
   },
   {
+    create: clusterFixture({ maintenance: { hours: [{ schedule: "0 3 * * 0", duration: "2h" }] } }),
+    says: "advice: MySQL runs only during maintenance.hours. For a maintenance window, use maintenance.windows.",
+  },
+  {
+    create: resourceFixture("MySQLBackupSchedule", { schedule: "30 2 * * *", keep: { for: "6m" } }),
+    says: "advice: with keep.for 6m, a backup can be deleted when it is 6 minutes old. m means minutes; for months, write 180d.",
+  },
+  {
+    create: clusterFixture({ pdb: { maxUnavailable: 2 } }),
+    says: "advice: node drains may evict 2 of 3 voters at once, which stops writes. Set pdb.maxUnavailable: 1.",
+  },
+  {
+    create: clusterFixture({ tls: { required: true }, config: { require_secure_transport: false } }),
+    says: "advice: config.require_secure_transport overrides tls.required, so clients can connect without TLS. Remove it.",
+  },
+  {
     create: clusterFixture({ logs: { audit: true } }),
     says: "advice: the general and audit logs write every statement to the data volume. Measure the overhead.",
   },
@@ -57,7 +73,7 @@ export const ADMISSION_WARNING_CASES: readonly AdmissionCase[] = [
   {
     there: [healthyClusterFixture()],
     patch: { spec: { backup: { stores: [{ name: "main", gcs: { bucket: "mysql" } }] } } },
-    says: "plan: binary logs are archived to main every 30s; point-in-time recovery covers the last 7d",
+    says: "plan: nothing can be restored until a MySQLBackup or MySQLBackupSchedule has taken a backup",
   },
   {
     create: clusterFixture({ bootstrap: { restore: { backup: "nightly" } } }),

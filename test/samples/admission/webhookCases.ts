@@ -26,6 +26,30 @@ export const WEBHOOK_REJECTION_CASES: readonly AdmissionCase[] = [
   ...VERSION_REJECTION_CASES,
   ...REPLICATION_SOURCE_CASES,
   {
+    create: clusterFixture({ backup: { stores: [{ name: "main", s3: { bucket: "s3://shop" } }] } }),
+    says: "spec.backup.stores[0].s3.bucket: is not a bucket name; got s3://shop. Give only the name, such as shop-mysql, and put folders in prefix.",
+  },
+  {
+    create: clusterFixture({ tls: { sans: ["db.example.com:3306"] } }),
+    says: "spec.tls.sans[0]: is not a host name or IP address; got db.example.com:3306. Remove any scheme, port and path.",
+  },
+  {
+    create: clusterFixture({ services: { primary: { type: "LoadBalancer", sourceRanges: ["10.0.0.1"] } } }),
+    says: "spec.services.primary.sourceRanges[0]: is not a network in CIDR notation; got 10.0.0.1. Use a value such as 10.0.0.0/8, or 10.1.2.3/32 for one address.",
+  },
+  {
+    create: clusterFixture({ trustedNamespaces: ["team-*"] }),
+    says: 'spec.trustedNamespaces[0]: is not a namespace name; got team-*. List each namespace by name, or use "*" for all.',
+  },
+  {
+    create: clusterFixture({ config: { character_set_server: "utf-8" } }),
+    says: "spec.config.character_set_server: is not a MySQL character set; got utf-8. Use utf8mb4.",
+  },
+  {
+    create: resourceFixture("MySQLDatabase", { collation: "utf8mb4_unicode_cs" }),
+    says: "spec.collation: is not a MySQL collation; got utf8mb4_unicode_cs. Use utf8mb4_unicode_ci.",
+  },
+  {
     create: clusterFixture({ topology: "async", services: { binlog: {} } }),
     says: "spec.services.binlog: cannot protect consumers if a failover can lose committed transactions; got topology: async. Use topology: raft, or remove services.binlog and read from the primary.",
   },

@@ -1,0 +1,62 @@
+/** States which backups a schedule's `keep` and `template.expires` delete. */
+import { computeShortestRunIntervalMs, validateCronSchedule } from "../../api/kinds/cronSchedule";
+import { parseDurationMs, spellDuration } from "../../api/kinds/duration";
+import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
+import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
+import type { AdmissionChange } from "../common/admission";
+import { warnShortBackupPeriods, warnShortPeriod } from "../common/backupRetention";
+import { findNewProblems } from "../common/newProblems";
+
+type Spec = MySQLBackupSchedule["spec"];
+
+const KEEP = ["spec", "keep"];
+const DAY_MS = 86_400_000;
+
+export const reviewRetention = (
+  change: AdmissionChange<MySQLBackupSchedule, unknown>,
+): ValidationProblem[] => [
+  ...findNewProblems(({ spec }) => describeRetention(spec), change),
+  ...(change.previous ? describeReduction(change.previous.spec, change.next.spec) : []),
+];
+
+function describeRetention(spec: Spec): ValidationProblem[] {
+  const { keep, template = {} } = spec;
+  return [
+    ...warnShortPeriod([...KEEP, "for"], keep?.for, (age) => `a backup can be deleted when it is ${age} old`),
+    ...warnShortBackupPeriods(["spec", "template"], template),
+    ...warnFewBackups(spec),
+    ...warnEarlierExpiry(spec),
+  ];
+}
+
+/** `last: 7` is a week of nightly backups, but not of hourly ones. */
+function warnFewBackups({ keep: { last, ...others } = {}, schedule }: Spec): ValidationProblem[] {
+  if (last === undefined || Object.keys(others).length > 0 || validateCronSchedule({ schedule })) return [];
+  const spanMs = last * (computeShortestRunIntervalMs({ schedule }) ?? Infinity);
+  if (spanMs >= DAY_MS) return [];
+  const message = `with this schedule, keep.last ${last} may cover only ${spellDuration(spanMs)}. Add keep.daily to keep older backups.`;
+  return [createAdvice([...KEEP, "last"], message)];
+}
+
+/** An expired backup is deleted even if `keep` selects it. */
+function warnEarlierExpiry({ keep = {}, template: { expires } = {} }: Spec): ValidationProblem[] {
+  if (expires === undefined) return [];
+  const { daily = 0, weekly = 0, monthly = 0 } = keep;
+  const keptMs = Math.max(parseDurationMs(keep.for ?? 0), DAY_MS * Math.max(daily, 7 * weekly, 28 * monthly));
+  if (parseDurationMs(expires) >= keptMs) return [];
+  const message = `template.expires deletes backups after ${spellDuration(parseDurationMs(expires))}, even those that keep selects. Remove one of the two.`;
+  return [createAdvice(["spec", "template", "expires"], message)];
+}
+
+function describeReduction({ keep: before }: Spec, { keep: after }: Spec): ValidationProblem[] {
+  if (after === undefined) return [];
+  const isReduced =
+    before === undefined ||
+    parseDurationMs(after.for ?? 0) < parseDurationMs(before.for ?? 0) ||
+    (["last", "daily", "weekly", "monthly"] as const).some(
+      (rule) => (after[rule] ?? 0) < (before[rule] ?? 0),
+    );
+  const message =
+    "irreversible: existing backups that the new keep does not select are deleted with their data";
+  return isReduced ? [createPlanEntry(KEEP, message)] : [];
+}
