@@ -108,6 +108,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "passwords.policy.lockTime": ["capabilities/accounts/users/policy.ts", "parseDays(lockTime)"],
   "witness.resources": ["api/plan/groups.ts", "witness?.resources"],
   "witness.storage.size": ["api/plan/groups.ts", "witness.storage.size"],
+  "readReplicas[].maxUnavailable": ["api/plan/groups.ts", "maxUnavailable = 1"],
   "readReplicas[].name": ["api/kinds/members.ts", "name: pool"],
   "readReplicas[].instances": ["api/kinds/members.ts", "instances: size"],
   "readReplicas[].delay": ["api/kinds/members.ts", "delay"],
