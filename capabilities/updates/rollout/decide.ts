@@ -11,7 +11,13 @@ import { planRollingRestart, type RollingRestartPlan } from "../../core/run/rest
 import { formatPodProblem, type ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import { findPodDeletionBlocker } from "../../core/cluster/dataLossGuard";
-import { NO_ROLLOUT_PACING, canRestartAlongside, findRolloutDelay, type RolloutPacing } from "./pacing";
+import {
+  NO_ROLLOUT_PACING,
+  canRestartAlongside,
+  findRolloutDelay,
+  type RolloutDelay,
+  type RolloutPacing,
+} from "./pacing";
 
 export interface RolloutInput {
   readonly members: ClusterMembers;
@@ -61,7 +67,7 @@ function decideNext(
   input: RolloutInput,
 ): RolloutStep {
   const { outdated, steps } = restarts;
-  const { members, busy, settling, exchange, pace = NO_ROLLOUT_PACING } = input;
+  const { members, busy, settling, exchange } = input;
   const findRestartBlocker = (instance: ObservedInstance) =>
     findPodDeletionBlocker(instance, members, exchange);
   if (settling !== undefined) return wait(settling);
@@ -81,15 +87,13 @@ function decideNext(
   const requested = findImmediateRestart(candidates, restarts, members);
   if (requested)
     return requested.do === "restart" ? restart(requested.instance) : handOver(requested.instance);
-  const { broken, unready, waitsFor: recovery } = assessHealth(candidates, members);
-  if (broken) return restart(broken);
-  const next = steps.find(({ instance }) => candidates.includes(instance) && !unready.includes(instance));
-  if (!next || !members.leader) return wait(recovery ?? "a primary");
-  const blocked = findRolloutDelay(next, { members, outdated }, pace);
-  // A replica that fails to start halts the rollout, because the next one would probably fail too.
-  const canOverlap =
-    !blocked && !unready.some(isFailing) && canRestartAlongside(next.instance, unready, pace);
-  if (recovery !== undefined && !canOverlap) return wait(recovery);
+  const health = assessHealth(candidates, members);
+  if (health.broken) return restart(health.broken);
+  const next = steps.find(
+    ({ instance }) => candidates.includes(instance) && !health.unready.includes(instance),
+  );
+  if (!next || !members.leader) return wait(health.waitsFor ?? "a primary");
+  const blocked = findStepDelay(next, { members, outdated, health }, input.pace);
   if (blocked) return { do: "wait", ...blocked };
   return next.do === "switchover" ? handOver(next.instance) : restart(next.instance);
 
@@ -111,15 +115,27 @@ const isLastToUpgradeInGroup = ({ name, member }: ObservedInstance, { all }: Clu
     (other) => other.name === name || isOlderMysqlVersion(member.mysqlVersion, other.member?.mysqlVersion),
   );
 
-/** Finds the unready instances to wait for, or a `broken` instance whose pod may be replaced regardless. */
-function assessHealth(
-  candidates: readonly ObservedInstance[],
-  members: ClusterMembers,
-): {
+interface MemberHealth {
   readonly broken?: ObservedInstance;
   readonly unready: readonly ObservedInstance[];
   readonly waitsFor?: string;
-} {
+}
+
+/** An unready member delays the step unless the two may overlap. */
+function findStepDelay(
+  next: RollingRestartPlan["steps"][number],
+  { health, ...state }: Parameters<typeof findRolloutDelay>[1] & { readonly health: MemberHealth },
+  pace = NO_ROLLOUT_PACING,
+): RolloutDelay | undefined {
+  const { unready, waitsFor } = health;
+  const delay = findRolloutDelay(next, state, pace);
+  // A replica that fails to start halts the rollout, because the next one would probably fail too.
+  const canOverlap = !delay && !unready.some(isFailing) && canRestartAlongside(next.instance, unready, pace);
+  return waitsFor === undefined || canOverlap ? delay : { waitsFor };
+}
+
+/** Finds the unready instances to wait for, or a `broken` instance whose pod may be replaced regardless. */
+function assessHealth(candidates: readonly ObservedInstance[], members: ClusterMembers): MemberHealth {
   const broken = candidates.find(isBroken);
   const problems = members.all.filter(shouldWaitForMember).flatMap((instance) => {
     if (instance === broken) return [];
