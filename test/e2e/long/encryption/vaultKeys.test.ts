@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { applyManifests, kubectl } from "../../../../sandbox/kube";
+import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { deleteCluster, deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
 import { readCluster, waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
@@ -42,14 +42,34 @@ async function runDocCommands(mark: string): Promise<void> {
   usedKeys.push(...keys.trim().split("\n"));
 }
 
-const waitForStatus = (ref: ClusterRef, text: string) =>
+const waitForStatus = (ref: ClusterRef, text: string, beforeEachCheck?: () => Promise<unknown>) =>
   waitFor(`${ref.name} to report "${text}"`, WAIT, async () => {
+    await beforeEachCheck?.();
     const conditions = (await readCluster(ref))?.status?.conditions ?? [];
     const found = conditions.filter(({ message }) => message?.includes(text));
     return found.length > 0
       ? { value: found.map(({ type, status }) => `${type}=${status}`) }
       : JSON.stringify(conditions);
   });
+
+const waitForPhase = (kind: string, phase: string) =>
+  waitFor(`all ${kind} to be ${phase}`, WAIT, async () => {
+    const { items } = await kubectlJson<{ items: { status?: { phase?: string } }[] }>([
+      "-n",
+      namespace,
+      "get",
+      kind,
+    ]);
+    const others = items.filter(({ status }) => status?.phase !== phase);
+    return items.length > 0 && others.length === 0
+      ? { value: undefined }
+      : JSON.stringify(others.map(({ status }) => status));
+  });
+
+async function takeBackup(): Promise<void> {
+  await run("kubectl porpoise backup shop --no-wait");
+  await waitForPhase("mysqlbackups", "Succeeded");
+}
 
 async function changeKeySource(ref: ClusterRef, keyring: object, backup: object): Promise<void> {
   const readUid = () =>
@@ -87,8 +107,8 @@ beforeAll(async () => {
     })),
   );
   await waitForHealth(SHOP);
-  await queryPrimary(SHOP, "CREATE TABLE notes (id INT PRIMARY KEY)");
-  await queryPrimary(SHOP, "INSERT INTO notes VALUES (1)");
+  await queryPrimary(SHOP, "CREATE TABLE notes (id INT PRIMARY KEY, edits INT DEFAULT 0)");
+  await queryPrimary(SHOP, "INSERT INTO notes (id) VALUES (1)");
 }, 900_000);
 
 afterAll(async () => {
@@ -101,7 +121,7 @@ afterAll(async () => {
 clusterTest(
   "rotating both keys in Vault restarts nothing, and the next backup restores to a later point in time",
   async () => {
-    await run("kubectl porpoise backup shop");
+    await takeBackup();
     const readPods = () =>
       inNamespace(
         "get",
@@ -116,18 +136,24 @@ clusterTest(
     await waitFor("the keyring to be re-encrypted", WAIT, async () =>
       (await readSealedKeyring("shop-0-0")) === sealed ? "unchanged" : { value: undefined },
     );
-    await waitForStatus(SHOP, "a different encryption key");
+    // The archiver uses the new key with its next segment.
+    await waitForStatus(SHOP, "a different encryption key", () =>
+      queryPrimary(SHOP, "UPDATE notes SET edits = edits + 1"),
+    );
     expect(await readPods()).toBe(pods);
     // The remaining tests prove that nothing needs the previous key.
-    await run("vault kv patch secret/shop former=", "kubectl porpoise backup shop");
-    await queryPrimary(SHOP, "INSERT INTO notes VALUES (2)");
+    await run("vault kv patch secret/shop former=");
+    await takeBackup();
+    await queryPrimary(SHOP, "INSERT INTO notes (id) VALUES (2)");
     await waitForArchiveToReach(SHOP, Date.now());
     expect(await run("kubectl porpoise transactions shop --table=app.notes")).toContain("app.notes");
-    await run("kubectl porpoise restore shop --to=latest --table=app.notes --into=recovered");
+    await run("kubectl porpoise restore shop --to=latest --table=app.notes --into=recovered --no-wait");
+    await waitForPhase("mysqlrestores", "AwaitingConclusion");
     expect(
       await run("kubectl porpoise sql shop --as root -- -Ne 'SELECT MAX(id) FROM recovered.notes'"),
     ).toBe("2\n");
-    await run("kubectl porpoise restore shop --conclude=accept --yes");
+    await run("kubectl porpoise restore shop --conclude=accept --yes --no-wait");
+    await waitForPhase("mysqlrestores", "Accepted");
   },
   SHOP,
 );
@@ -136,10 +162,10 @@ clusterTest(
   "a restart and a restore wait while Vault is sealed, name the key file, and lose nothing",
   async () => {
     await vault.seal();
-    await queryPrimary(SHOP, "INSERT INTO notes VALUES (3)");
+    await queryPrimary(SHOP, "INSERT INTO notes (id) VALUES (3)");
     await waitForArchiveToReach(SHOP, Date.now());
     await run("kubectl porpoise restore shop --to=latest --into=shop-restored --no-wait");
-    await inNamespace("delete", "pod", "shop-0-0");
+    await inNamespace("delete", "pod", "shop-0-0", "--wait=false");
     expect(await waitForStatus(SHOP, "key file /keys/keyring is missing or empty")).toContain("Stalled=True");
     await waitForStatus(RESTORED, "waiting for key file /keys/backup");
     await vault.unseal();
@@ -189,7 +215,7 @@ clusterTest(
     await changeKeySource(SHOP, inFile("keyring"), inFile("backup"));
     await inNamespace("delete", "secret", "keys");
     await waitForHealth(SHOP);
-    await queryPrimary(SHOP, "INSERT INTO notes VALUES (4)");
+    await queryPrimary(SHOP, "INSERT INTO notes (id) VALUES (4)");
     await waitForArchiveToReach(SHOP, Date.now());
     await patchSpec(SHOP, { instances: 3 });
     await waitForHealthyCluster(SHOP, WAIT);
