@@ -35,24 +35,36 @@ const KEY_PROVIDER_TIMEOUT_MS = 120_000;
  * A CSI driver or an injected init container holds the pod until it has the key. The agent, which reports a
  * missing key file, is not running then, and the pod's status shows no error.
  */
-export function findKeyProviderWait({ metadata, spec, status }: Pod, now: Date): PodProblem | undefined {
-  const findCondition = (wanted: string) => status?.conditions?.find(({ type }) => type === wanted);
-  const scheduledMs = new Date(findCondition("PodScheduled")?.lastTransitionTime ?? NaN).getTime();
-  if (status?.phase !== "Pending" || !(now.getTime() - scheduledMs > KEY_PROVIDER_TIMEOUT_MS))
-    return undefined;
-  const settings = spec?.containers[0]?.env?.find(({ name }) => name === POD_ENV.encryption)?.value;
-  if (!settings?.includes('"file":')) return undefined;
-  // An earlier sidecar keeps running, so the last running container is the one that holds the pod.
-  const running = status.initContainerStatuses?.filter(({ state }) => state?.running).at(-1);
-  const isSidecar =
-    spec?.initContainers?.find(({ name }) => name === running?.name)?.restartPolicy === "Always";
-  const isMounting = findCondition("PodReadyToStartContainers")?.status === "False";
-  if (running ? isSidecar && running.started === true : !isMounting) return undefined;
-  const [what, command] = running
-    ? [`container ${running.name}`, `logs ${metadata.name} -c ${running.name}`]
-    : ["its volumes", `describe pod ${metadata.name}`];
+export function findKeyProviderWait(pod: Pod, now: Date): PodProblem | undefined {
+  const scheduledMs = new Date(findCondition(pod, "PodScheduled")?.lastTransitionTime ?? NaN).getTime();
+  const isOverdue = pod.status?.phase === "Pending" && now.getTime() - scheduledMs > KEY_PROVIDER_TIMEOUT_MS;
+  const wait = isOverdue && readsKeyFile(pod) ? describeStartupWait(pod) : undefined;
+  if (wait === undefined) return undefined;
   return {
     reason: "SecretIncomplete",
-    message: `the pod is waiting for ${what}, possibly because spec.keyProvider cannot fetch the encryption key. Check that its source, such as Vault, is reachable and unsealed, and run: kubectl ${command}`,
+    message: `the pod is waiting for ${wait.subject}, possibly because spec.keyProvider cannot fetch the encryption key. Check that its source, such as Vault, is reachable and unsealed, and run: kubectl ${wait.command}`,
   };
+}
+
+const findCondition = ({ status }: Pod, wanted: string) =>
+  status?.conditions?.find(({ type }) => type === wanted);
+
+function readsKeyFile({ spec }: Pod): boolean {
+  const settings = spec?.containers[0]?.env?.find(({ name }) => name === POD_ENV.encryption);
+  return settings?.value?.includes('"file":') === true;
+}
+
+function describeStartupWait(pod: Pod): Readonly<Record<"subject" | "command", string>> | undefined {
+  const { metadata, spec, status } = pod;
+  // An earlier sidecar keeps running, so the last running container is the one that holds the pod.
+  const running = status?.initContainerStatuses?.filter(({ state }) => state?.running).at(-1);
+  if (running === undefined)
+    return findCondition(pod, "PodReadyToStartContainers")?.status === "False"
+      ? { subject: "its volumes", command: `describe pod ${metadata.name}` }
+      : undefined;
+  const isSidecar =
+    spec?.initContainers?.find(({ name }) => name === running.name)?.restartPolicy === "Always";
+  return isSidecar && running.started === true
+    ? undefined
+    : { subject: `container ${running.name}`, command: `logs ${metadata.name} -c ${running.name}` };
 }
