@@ -94,13 +94,18 @@ describe.each([3, 4] as const)("the release's chart archive with Helm %i", (majo
 
   test("installs with an image and Rancher's global values, over an earlier installation's CRD", async () => {
     const earlier = readFileSync(join(__dirname, "../../crds/mysqluser.yaml"), "utf8");
-    writeFileSync(join(api.directory, "earlier.yaml"), earlier.replace("observedGeneration: -1", "observedGeneration: -2"));
+    writeFileSync(
+      join(api.directory, "earlier.yaml"),
+      earlier.replace("observedGeneration: -1", "observedGeneration: -2"),
+    );
     await runShell("kubectl apply --server-side -f earlier.yaml");
     const install = `${readHelmCommand("helm")} --set global.cattle.clusterId=local`;
     if (major === 4) await expect(runShell(install)).rejects.toThrow('conflict with "kubectl"');
     await runShell(major === 4 ? `${install} --force-conflicts` : install);
     expect(await readOperatorImages()).toEqual([IMAGE, IMAGE]);
-    expect(await runShell("kubectl get crd mysqlusers.porpoise.dev -o yaml")).toContain("observedGeneration: -1");
+    expect(await runShell("kubectl get crd mysqlusers.porpoise.dev -o yaml")).toContain(
+      "observedGeneration: -1",
+    );
   });
 
   test("upgrades to the code ConfigMaps of the release's manifest, and keeps the controller's caBundle", async () => {

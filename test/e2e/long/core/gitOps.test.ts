@@ -13,7 +13,7 @@ import { connectWithCredentials } from "../../../kit/clients/member";
 import { deleteNamespace } from "../../../kit/cluster/create";
 import { getSandboxKubeClient, readCluster, readInstancePods, readSecret } from "../../../kit/cluster/read";
 import { evaluateArgoHealth, installLua } from "../../../kit/gitOps/healthRules";
-import { FluxRelease, HelmRelease, type Release } from "../../../kit/gitOps/releases";
+import { FluxRelease, HelmRelease, type Release } from "../../gitOpsReleases";
 import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks, readDocCommands } from "../../../samples/docCommands";
 import { clusterTest } from "../../sharedCluster";

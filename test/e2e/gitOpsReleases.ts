@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { dump } from "js-yaml";
-import type { KubeObject } from "../../../lib/kube/objects";
-import { buildGoTestTool } from "../../../sandbox/binaries";
-import { getKubectlTarget } from "../../../sandbox/kube";
-import { runHostCommand, writeFileWithParents } from "../../../scripts/lib/run";
-import { readDocCommands } from "../../samples/docCommands";
-import { readFluxSpec } from "./healthRules";
-import { installHelm } from "./installHelm";
+import type { KubeObject } from "../../lib/kube/objects";
+import { buildGoTestTool } from "../../sandbox/binaries";
+import { getKubectlTarget } from "../../sandbox/kube";
+import { runHostCommand, writeFileWithParents } from "../../scripts/lib/run";
+import { readDocCommands } from "../samples/docCommands";
+import { readFluxSpec } from "../kit/gitOps/healthRules";
+import { installHelm } from "../kit/gitOps/installHelm";
 
 const COMMAND_TIMEOUT_MS = 700_000;
 
