@@ -16,6 +16,7 @@ const STARTS_ON_MYSQL_8_0 = /updates\/(seriesUpgrade|upgradePath|upgradeRollback
 /** Each pattern is matched against `file > title`. */
 const SKIP_REASONS: readonly (readonly [RegExp, string])[] = [
   [/ > .*ProxySQL/, "PROXYSQL is not set to a ProxySQL binary"],
+  [/ > .*Velero/, "VELERO and VELERO_AWS_PLUGIN are not set to Velero's binaries"],
   [/objectStores.* > .*wrong credentials/, "this emulator does not check credentials"],
   [/migration\/(onlineMigration|parallelCopy|sourceActivity)\./, "it applies only to other kinds of source"],
   [/drills\.test\./, "it passed before the run was resumed"],
@@ -48,7 +49,8 @@ function defineFileStep(project: string, file: string, series?: string): TestSte
     name,
     defineVitestStep(project, 90, { files: [file], environment: series ? [`MYSQL=${series}`] : [] }),
   );
-  return file.includes("/proxysql") ? requireProxysql(step) : step;
+  const program = ["ProxySQL", "Velero"].find((one) => file.includes(`/${one.toLowerCase()}`));
+  return program ? requireProgram(program, step) : step;
 }
 
 const defineFileSteps = (project: string, folder: string): TestStep[] =>
@@ -71,11 +73,14 @@ function defineDrillStep(): TestStep {
 const defineMakeStep = (args: string, minutes: number): TestStep =>
   defineCommandStep(`make ${args}`, minutes, "make", ...args.split(" "));
 
-/** The skipped step has its own name, so a resumed run with PROXYSQL does not take it for a pass. */
-function requireProxysql(step: TestStep): TestStep {
-  if (process.env["PROXYSQL"]) return step;
-  const outcome = explainSkippedTests({ passed: 0, failed: 0, skipped: [`${step.name} > ProxySQL`] });
-  return { name: `${step.name} without ProxySQL`, minutes: 0, run: () => Promise.resolve(outcome) };
+/**
+ * Skips the step unless the variable with the program's name is set. The skipped step has its own name, so a
+ * resumed run with the program does not take it for a pass.
+ */
+function requireProgram(program: string, step: TestStep): TestStep {
+  if (process.env[program.toUpperCase()]) return step;
+  const outcome = explainSkippedTests({ passed: 0, failed: 0, skipped: [`${step.name} > ${program}`] });
+  return { name: `${step.name} without ${program}`, minutes: 0, run: () => Promise.resolve(outcome) };
 }
 
 /** The steps that need the sandbox come last, because even an idle sandbox takes CPU time from other tests. */
@@ -106,7 +111,7 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   ),
   ...["volume", "s3"].map((store) => defineMakeStep(`test-backup-faults N=30 SEED=1 STORE=${store}`, 90)),
   defineMakeStep("test-proxy-faults N=30 SEED=1", 60),
-  requireProxysql(defineMakeStep("test-proxy-faults N=30 SEED=1 PROXY=proxysql", 60)),
+  requireProgram("ProxySQL", defineMakeStep("test-proxy-faults N=30 SEED=1 PROXY=proxysql", 60)),
   defineMakeStep("test-statements", 90),
   defineMakeStep("test-sweep SEED=1", 240),
   defineMakeStep("test-arm64", 60),

@@ -7,10 +7,13 @@ import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 
 const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/velero.md"), "utf8").replace(/\\\n\s*/g, "");
 
-const [beforeCluster = "", afterCluster = ""] = [...PAGE.matchAll(/--include-resources (\S+)/g)].map(
-  ([, list]) => list,
-);
-const RESOURCES_BY_STEP = { beforeCluster, cluster: "mysqlclusters", afterCluster };
+const readResources = (first: string): string =>
+  new RegExp(`--include-resources (${first}\\S*)`).exec(PAGE)?.[1] ?? "";
+const RESOURCES_BY_STEP = {
+  beforeCluster: readResources("secrets"),
+  cluster: readResources("mysqlclusters"),
+  afterCluster: readResources("mysqlusers"),
+};
 export const COPIED_RESOURCES = Object.values(RESOURCES_BY_STEP).join();
 
 export const buildAdoptionCommand = (clusterId: string): string =>
