@@ -4,7 +4,7 @@ import { KubeObjectApplier, containsDesiredFields } from "../../../lib/kube/appl
 import { reconcileCluster } from "./reconcile";
 import { describeWatches } from "../../permissions";
 import { listCachedKinds } from "../../watching";
-import { CachedReconcileRunner } from "./cachedRun";
+import { CachedReconcileRunner, ReadOnlyReconcile } from "./cachedRun";
 import { buildSampleCluster, FakeKube } from "../../../test/kit/controller/fakes";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
@@ -299,4 +299,16 @@ test("reapplies an object only when it has drifted", async () => {
   // Without Porpoise's marker, the previously applied fields are unknown, so the object is applied again.
   kube.put({ ...object, metadata: { ...object.metadata } });
   expect(await count()).toBe(1);
+});
+
+test("a cached reconcile does not log its refused write as a failure", async () => {
+  const { world, cache } = await startCachedController();
+  const lines: string[] = [];
+  const record = (_: object, message: string) => void lines.push(message);
+  const log = { info: record, warn: record, error: record };
+  const { ports } = new ReadOnlyReconcile({ ...world.ports, log }, cache);
+  ports.log?.warn({}, "before the write");
+  await ports.kube.apply(buildSampleCluster()).catch(() => ports.log?.warn({}, "the write failed"));
+  expect(lines).toEqual(["before the write"]);
+  cache.stop();
 });

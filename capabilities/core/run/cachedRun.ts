@@ -9,6 +9,7 @@ import type { ClusterIntent } from "../../../api/wire/intent";
 import { KubeObjectApplier } from "../../../lib/kube/apply";
 import type { KubeObjectCache } from "../../../lib/kube/cache";
 import type { AgentClient } from "../../../lib/agentClient/client";
+import type { ControllerLogger } from "../../../lib/kube/log";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
 import type { ReconcileResult } from "./queue";
 import { getQueueKey, type ReconcileDependencies } from "./dependencies";
@@ -160,6 +161,7 @@ export class ReadOnlyReconcile {
       ),
       bundleSentAtByPod: new Overlay(real.bundleSentAtByPod),
       meter: real.meter && this.meter(real.meter),
+      ...(real.log && { log: this.log(real.log) }),
     };
   }
 
@@ -228,6 +230,14 @@ export class ReadOnlyReconcile {
         };
       },
     });
+  }
+
+  /** A refused write is no failure. The reconcile that follows it logs whatever really happens. */
+  private log(real: ControllerLogger): ControllerLogger {
+    const forward = (level: keyof ControllerLogger) => (details: object, message: string) => {
+      if (!this.mustWrite) real[level](details, message);
+    };
+    return { info: forward("info"), warn: forward("warn"), error: forward("error") };
   }
 
   private meter(real: ReconcileMetricsRecorder): ReconcileMetricsRecorder {
