@@ -69,9 +69,8 @@ const rules = [
   allowOnly("agent/raft/", BASE),
   allowOnly("agent/group/", BASE),
   allowOnly("workloads/(backup|binlogGateway|link|migration)/", [...BASE, "lib/(keyring|binlogSearch|sqlDump)/"]),
-  ...["backup/store", "backup/catalog", "metrics", "proxy"].map((folder) =>
-    allowOnly(`workloads/${folder}/`, BASE),
-  ),
+  ...["backup/store", "metrics", "proxy"].map((folder) => allowOnly(`workloads/${folder}/`, BASE)),
+  allowOnly("workloads/backup/catalog/", [...BASE, "lib/keyring/"]),
   allowOnly("webhooks/", [...BASE, "kinds.ts"]),
   allowOnly("capabilities/", [...CLIENTS, "kinds.ts", "webhooks/", "runtime-patches.ts"]),
   allowOnly("capabilities/", [...CLIENTS, "kinds.ts"], [ASSEMBLY]),
@@ -82,7 +81,7 @@ const rules = [
     to: { path: "^(scripts|sandbox|test)/", pathNot: startsWith(TOOL_LAYERS.slice(0, index + 1)) },
   })),
 
-  ...orderLayers("api/", ["generated", "kinds", "mysql", "wire", "plan"]),
+  ...orderLayers("api/", ["generated", "kinds", "mysql", "wire", "plan", "policy"]),
   ...orderLayers("agent/", AGENT_LAYERS),
   ...SHARED_LAYERS.map((layer, index) => ({
     name: `layer ${layer}`,
