@@ -16,7 +16,7 @@ import {
 } from "../../api/wire/site";
 import { formatCount } from "../../lib/formatCount";
 import type { ReconcileContext } from "../core/run/context";
-import { SOURCE_WATCH_HOURS, startSourceWatch } from "../failover/sites/sourceWatch";
+import { SOURCE_WATCH_HOURS, startSourceWatch } from "../backup/jobs/sourceWatch";
 import { buildClusterRef, createOwnPrimaryClient } from "../core/run/siteClients";
 import {
   getPreOperationValue,

@@ -7,7 +7,8 @@ import type { ExternalAccount } from "./sourceAccounts";
 /** As many as caching_sha2_password uses, so that the fingerprint is no shortcut to guessing the password. */
 const HASH_ROUNDS = 5_000;
 
-const digest = (parts: string[]): string => createHash("sha256").update(parts.sort().join()).digest("hex").slice(0, 16);
+const digest = (parts: string[]): string =>
+  createHash("sha256").update(parts.sort().join()).digest("hex").slice(0, 16);
 
 /** Returns undefined for an account that does not exist. */
 export function computeAccountFingerprint({
@@ -32,7 +33,11 @@ export function computeAccountFingerprint({
     options: digest([
       buildAccountOptions({ ...row, account_locked: "N" }),
       `expired ${row["password_expired"]}`,
-      ...new Set(rights.filter(({ grantable }) => grantable === "YES").map(({ db, name: object }) => `grant ${db}.${object}`)),
+      ...new Set(
+        rights
+          .filter(({ grantable }) => grantable === "YES")
+          .map(({ db, name: object }) => `grant ${db}.${object}`),
+      ),
       ...defaultRoles.map((role) => `default ${role}`),
       ...adminRoles.map((role) => `admin ${role}`),
     ]),

@@ -5,7 +5,9 @@ import { parseJsonObject, type TextRow } from "./sourceAccounts";
 
 /** The plugin mysql_no_login, and a negative connection limit in MariaDB, also prevent every login. */
 export const isAccountLocked = (row: TextRow = {}): boolean =>
-  row["account_locked"] === "Y" || row["plugin"] === "mysql_no_login" || Number(row["max_user_connections"]) < 0;
+  row["account_locked"] === "Y" ||
+  row["plugin"] === "mysql_no_login" ||
+  Number(row["max_user_connections"]) < 0;
 
 export const needsClientCertificate = ({ ssl_type: type }: TextRow = {}): boolean =>
   type === "X509" || type === "SPECIFIED";
@@ -33,7 +35,8 @@ const RESOURCE_LIMITS = {
 
 /** A NULL column means that the server's variable applies, which is also the default of CREATE USER. */
 const PASSWORD_OPTIONS: Readonly<Record<string, (value: string) => string>> = {
-  password_lifetime: (days) => `PASSWORD EXPIRE ${toCount(days) === 0 ? "NEVER" : `INTERVAL ${toCount(days)} DAY`}`,
+  password_lifetime: (days) =>
+    `PASSWORD EXPIRE ${toCount(days) === 0 ? "NEVER" : `INTERVAL ${toCount(days)} DAY`}`,
   Password_reuse_history: (count) => `PASSWORD HISTORY ${toCount(count)}`,
   Password_reuse_time: (days) => `PASSWORD REUSE INTERVAL ${toCount(days)} DAY`,
   Password_require_current: (flag) => `PASSWORD REQUIRE CURRENT${flag === "Y" ? "" : " OPTIONAL"}`,

@@ -15,7 +15,8 @@ const matchDefiner = (statement: Buffer) => DEFINER.exec(statement.toString("lat
 /** Checks whether the statement defines a view or a stored program. */
 export const hasDefiner = (statement: Buffer): boolean => matchDefiner(statement) !== null;
 
-const unquote = (name: string): string => name.slice(1, -1).replaceAll(name.charAt(0).repeat(2), name.charAt(0));
+const unquote = (name: string): string =>
+  name.slice(1, -1).replaceAll(name.charAt(0).repeat(2), name.charAt(0));
 
 /** The statement may be in any ASCII-compatible character set. All other bytes are preserved. */
 export function rewriteDefiner(
@@ -24,8 +25,7 @@ export function rewriteDefiner(
 ): Buffer {
   const [whole, before = "", user = "", host = "`%`"] = matchDefiner(statement) ?? [];
   if (whole === undefined) return statement;
-  if (users.includes(Buffer.from(`${unquote(user)}@${unquote(host)}`, "latin1").toString()))
-    return statement;
+  if (users.includes(Buffer.from(`${unquote(user)}@${unquote(host)}`, "latin1").toString())) return statement;
   return Buffer.concat([
     Buffer.from(`${before}${escapeId(owner, true)}@\`%\``),
     statement.subarray(whole.length),

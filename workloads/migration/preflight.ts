@@ -5,7 +5,12 @@ import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { TRANSLATED_MARIADB_COLLATIONS } from "../../api/mysql/mariadbCollations";
 import { describeIncompatibleObjects, buildHashFunctionCheck } from "../../api/mysql/removedFeatures";
 import { compareSeries } from "../../api/mysql/versions";
-import { describeReadOnlyBypassers, formatAccountList, type MigrationDestination, type MigrationJobConfig } from "../../api/wire/externalServer";
+import {
+  describeReadOnlyBypassers,
+  formatAccountList,
+  type MigrationDestination,
+  type MigrationJobConfig,
+} from "../../api/wire/externalServer";
 import { formatCount } from "../../lib/formatCount";
 import { isMigratedDatabase } from "./databaseFilter";
 import { PROVIDER_DETECTION_VARIABLES, detectManagedProvider } from "./providers";

@@ -50,12 +50,15 @@ export async function prepareMigrationTarget(
     const { programs, notes } = disableUnsafeEvents(schema.programs, {
       isSchedulerNew: isSwitchedOff(scheduler) && !isSwitchedOff(destination.options?.["event_scheduler"]),
     });
-    const { objects, fixes } = fixSchema({ ...schema, programs }, {
-      owner: destination.owner,
-      users: accounts.names,
-      isOld: source.isMysql57OrMariadb,
-      systemTimeZone,
-    });
+    const { objects, fixes } = fixSchema(
+      { ...schema, programs },
+      {
+        owner: destination.owner,
+        users: accounts.names,
+        isOld: source.isMysql57OrMariadb,
+        systemTimeZone,
+      },
+    );
     const setup = new TargetSetup(own, accounts);
     await setup.createAccountsAndDatabases(schema.databases);
     const trial = await runSchemaTrial(own, {

@@ -14,7 +14,8 @@ const RISKS: readonly { readonly pattern: RegExp; readonly since?: string; reado
   },
   {
     pattern: / (SET|,) (@ @ )?(GLOBAL|PERSIST|PERSIST_ONLY) (\. )?\w+ (: )?= | SQL_LOG_BIN (: )?= /,
-    warning: "sets a global variable or sql_log_bin, which no account of the cluster may do. Remove the statement",
+    warning:
+      "sets a global variable or sql_log_bin, which no account of the cluster may do. Remove the statement",
   },
   {
     pattern: / INTO (OUTFILE|DUMPFILE) | LOAD_FILE \(/,
@@ -34,9 +35,9 @@ export function describeProgramRisks(
       const code = tokens.map(({ kind, text }) => (kind === "string" ? "''" : text.toUpperCase())).join(" ");
       const qualifiers = tokens.filter((_, at) => tokens[at + 1]?.text === ".").map(unquoteSqlName);
       return [
-        ...RISKS.filter(({ pattern, since = series }) => compareSeries(series, since) >= 0 && pattern.test(code)).map(
-          ({ warning }) => warning,
-        ),
+        ...RISKS.filter(
+          ({ pattern, since = series }) => compareSeries(series, since) >= 0 && pattern.test(code),
+        ).map(({ warning }) => warning),
         ...omittedDatabases
           .filter((db) => qualifiers.includes(db))
           .map(

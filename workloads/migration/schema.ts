@@ -16,7 +16,6 @@ import { recoverHiddenCharacters } from "./hiddenCharacters";
 import { translateMariadbSqlMode, translateMariadbTableDefinition } from "./mariadb";
 import { isMigratedDatabase } from "./databaseFilter";
 import { getMysqlErrno, type ExternalServerSession } from "./server";
-import type { SchemaObject } from "./trial/definitionSession";
 
 export interface QualifiedObjectName {
   readonly db: string;
@@ -36,7 +35,8 @@ export interface ExternalObjectDefinition extends ExcludableObject {
   /** Assignments for the session variables with which the object was created. */
   readonly session: readonly string[];
   readonly definition: Buffer;
-  readonly databaseCollation?: SchemaObject["databaseCollation"];
+  /** Set if the database had another collation when the program was created. Its variables keep that collation. */
+  readonly databaseCollation?: { readonly original: string; readonly current: string };
 }
 
 export interface ExternalServerSchema {

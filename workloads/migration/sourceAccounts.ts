@@ -133,7 +133,8 @@ async function readMariadbRolePrivileges(server: ExternalServerSession, role: st
   const rows = await server.queryTextRows(
     `SHOW GRANTS FOR ${role === "PUBLIC" ? role : escapeId(role, true)}`,
   );
-  const [line = "", list = "USAGE"] = /^GRANT ([\w ,]+) ON \*\.\* .+/m.exec(rows.flatMap(Object.values).join("\n")) ?? [];
+  const [line = "", list = "USAGE"] =
+    /^GRANT ([\w ,]+) ON \*\.\* .+/m.exec(rows.flatMap(Object.values).join("\n")) ?? [];
   const all = [...STATIC_PRIVILEGES].filter((name) => !name.endsWith(" ROLE"));
   const names = list === "ALL PRIVILEGES" ? [...all, MARIADB_READ_ONLY_ADMIN] : splitPrivilegeList(list);
   return names.map((what) => ({ what, grantable: line.endsWith(" WITH GRANT OPTION") ? "YES" : "NO" }));
@@ -184,11 +185,13 @@ async function readBypassers(server: ExternalServerSession): Promise<readonly st
   }
   const grants = await readRoleGrants(server);
   // Iteration also visits the entries that are added meanwhile, and so follows nested roles.
-  for (const name of privileged) for (const { role, grantee } of grants) if (role === name) privileged.add(grantee);
+  for (const name of privileged)
+    for (const { role, grantee } of grants) if (role === name) privileged.add(grantee);
   const { mandatory_roles: mandatory = "" } = await server.readVariables(["mandatory_roles"]);
-  const isUniversal = [...mandatory.replace(/[`'"\s]/g, "").split(","), ...(server.isMariadb ? ["PUBLIC"] : [])].some(
-    (role) => privileged.has(role.includes("@") ? role : `${role}@%`),
-  );
+  const isUniversal = [
+    ...mandatory.replace(/[`'"\s]/g, "").split(","),
+    ...(server.isMariadb ? ["PUBLIC"] : []),
+  ].some((role) => privileged.has(role.includes("@") ? role : `${role}@%`));
   return accounts
     .filter(({ isLocked, isRole }) => isLocked !== "1" && isRole !== "1")
     .map(formatAccountName)

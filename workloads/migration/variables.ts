@@ -4,7 +4,6 @@ import { translateMariadbCollation } from "../../api/mysql/mariadbCollations";
 import { findMysqlOptionInfo } from "../../api/mysql/options";
 import { toSetGlobalValue } from "../../api/plan/effectiveOptions";
 import type { MigrationDestination } from "../../api/wire/externalServer";
-import type { MigrationPreflightResult } from "./preflight";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -80,7 +79,7 @@ function listClusterValues({ options = {} }: Pick<MigrationDestination, "options
 export function compareVariables(
   variables: Variables,
   destination: Pick<MigrationDestination, "options" | "series">,
-): Omit<MigrationPreflightResult, "obstacles"> {
+): { readonly notes: readonly string[]; readonly config: Readonly<Record<string, string>> } {
   const [source, cluster] = [translateVariables(variables), listClusterValues(destination)];
   const config: Record<string, string> = {};
   const notes: string[] = [];

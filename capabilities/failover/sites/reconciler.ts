@@ -7,7 +7,11 @@ import type { Reconciler } from "../../core/run/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
 import { reconcileReplicationLink } from "./reconcileLink";
 import { reconcileSiteRole } from "./reconcileRole";
-import { buildSourceWatchConditions, buildSourceWatchEvents, observeSourceWatch } from "./sourceWatch";
+import {
+  buildSourceWatchConditions,
+  buildSourceWatchEvents,
+  observeSourceWatch,
+} from "../../backup/jobs/sourceWatch";
 import { buildReplicaClusterConditions, buildReplicaClusterStatus } from "./status";
 
 /** Runs before the instances reconciler, so that the agents learn of the link in their first intent. */

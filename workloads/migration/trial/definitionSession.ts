@@ -4,7 +4,7 @@ import { createConnection, type Connection } from "mysql2/promise";
 import type { ExcludableKind } from "../../../api/kinds/migrationExclusions";
 import { getErrorMessage } from "../../../lib/errorMessage";
 import { SQL_LOADER_ACCOUNT } from "../../backup/dump/createDatadir";
-import { quoteQualifiedName, type QualifiedObjectName } from "../schema";
+import { quoteQualifiedName, type ExternalObjectDefinition, type QualifiedObjectName } from "../schema";
 import { getMysqlErrno } from "../server";
 
 export interface SchemaObject extends QualifiedObjectName {
@@ -14,8 +14,7 @@ export interface SchemaObject extends QualifiedObjectName {
   /** Assignments for the session variables with which the object was created. */
   readonly session: readonly string[];
   readonly definition: Buffer;
-  /** Set if the database had another collation when the program was created. Its variables keep that collation. */
-  readonly databaseCollation?: { readonly original: string; readonly current: string };
+  readonly databaseCollation?: ExternalObjectDefinition["databaseCollation"];
 }
 
 export interface ServerRejection {
@@ -47,12 +46,16 @@ export class DefinitionSession {
   }
 
   /** @param overrides further session assignments */
-  async create(object: SchemaObject, overrides: readonly string[] = []): Promise<ServerRejection | undefined> {
+  async create(
+    object: SchemaObject,
+    overrides: readonly string[] = [],
+  ): Promise<ServerRejection | undefined> {
     const { original, current } = object.databaseCollation ?? {};
     const setCollation = async (name: string | undefined) =>
       name === undefined ? undefined : this.attempt(object, [], `ALTER DATABASE COLLATE ${escape(name)}`);
     const error =
-      (await setCollation(original)) ?? (await this.attempt(object, [...object.session, ...overrides], object.definition));
+      (await setCollation(original)) ??
+      (await this.attempt(object, [...object.session, ...overrides], object.definition));
     return (await setCollation(current)) ?? error;
   }
 

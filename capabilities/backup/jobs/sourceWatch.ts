@@ -9,13 +9,8 @@ import { SOURCE_WRITE_SCHEMA, type SourceWatchConfig } from "../../../api/wire/l
 import { parseWireMessageJson } from "../../../api/wire/schema";
 import { buildClusterOwnerReference, type Pod } from "../../../lib/kube/objects";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import {
-  buildBackupPodMetadata,
-  buildStoreOnlyContainer,
-  type BackupCommandInput,
-  type Job,
-} from "../../backup/jobs/jobs";
-import { removeJob } from "../../backup/jobs/launch";
+import { buildBackupPodMetadata, buildStoreOnlyContainer, type BackupCommandInput, type Job } from "./jobs";
+import { removeJob } from "./launch";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { buildPodTemplate } from "../../core/cluster/pods/pod";
 import { mayOwnAny } from "../../core/run/cacheHints";
