@@ -10,6 +10,7 @@ import { API_VERSION } from "../api/kinds/names";
 import { buildArchiverDeployment } from "../capabilities/backup/archive/deployment";
 import { buildStoreOnlyJob } from "../capabilities/backup/jobs/jobs";
 import { readControllerSettings } from "../capabilities/core/cluster/settings";
+import { buildSourceWatchJob } from "../capabilities/backup/jobs/sourceWatch";
 import { buildReplicationLinkDeployment } from "../capabilities/failover/sites/linkResources";
 import { buildExporterDeployment } from "../capabilities/monitoring/deployment";
 import { buildBinlogGatewayDeployment } from "../capabilities/network/binlog/deployment";
@@ -57,6 +58,7 @@ describe("long-running pods", () => {
   const member = listDeclaredMembers(cluster)[0];
   const templates: Record<string, V1PodTemplateSpec | undefined> = {
     "backup/archive/deployment.ts": buildArchiverDeployment(archiver, settings).spec?.template,
+    "backup/jobs/sourceWatch.ts": buildSourceWatchJob({ cluster, settings }, {} as never, []).spec?.template,
     "failover/sites/linkResources.ts": buildReplicationLinkDeployment(
       cluster,
       { config: {} as never, volumes: [] },

@@ -113,8 +113,9 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
         .filter(([name, rule]) => rule !== buildImmutabilityRule(name, schema))
         .map(([name]) => `${path}.${name}`),
     );
-    // The default timeout that earlier releases stored may be removed.
-    expect(wrong).toEqual(kind === "MySQLOperation" ? [".spec.timeout"] : []);
+    // The default timeout that earlier releases stored may be removed, and a key may move to or from a file.
+    const exceptions = { MySQLOperation: [".spec.timeout"], MySQLCluster: [".spec.encryption"] };
+    expect(wrong).toEqual(exceptions[kind] ?? []);
     const messages = parents.flatMap(([path, schema]) =>
       (schema["x-kubernetes-validations"] ?? [])
         .filter(({ message = "" }) => message.includes("cannot be changed after creation"))

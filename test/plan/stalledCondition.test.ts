@@ -206,7 +206,7 @@ describe("the Stalled condition for the controller's next step", () => {
     "capabilities/core/run/pendingEffects.ts",
   ].flatMap((file) => {
     const text = readFileSync(join(__dirname, "../..", file), "utf8");
-    return [...text.matchAll(/(?:wait\(|waitsFor:|return|&&)\s*["`]([^"`]+)["`]/g)].map(
+    return [...text.matchAll(/(?:wait\(|waitsFor:|return|&&|waitsFor \?\?)\s*["`]([^"`]+)["`]/g)].map(
       ([, found = ""]) => found,
     );
   });

@@ -13,6 +13,7 @@ import { buildBackupPodMetadata, buildStoreOnlyContainer, type BackupCommandInpu
 import { removeJob } from "./launch";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { buildPodTemplate } from "../../core/cluster/pods/pod";
+import type { PodVolumes } from "../../core/cluster/pods/volumes";
 import { mayOwnAny } from "../../core/run/cacheHints";
 import type { ReconcileContext } from "../../core/run/context";
 import { resolveExternalSource } from "../../core/run/externalSource";
@@ -36,14 +37,23 @@ export async function startSourceWatch(
   context: ReconcileContext,
   gtids: string,
 ): Promise<string | undefined> {
-  const { cluster, kube, settings, name: clusterName, namespace, now } = context;
+  const { cluster, kube, now } = context;
   const source = await resolveExternalSource(context, cluster.spec.replicaOf ?? {});
   if ("waitsFor" in source) return source.waitsFor;
   const until = formatRfc3339(new Date(now.getTime() + 1_000 * WATCH_SECONDS));
-  const config: SourceWatchConfig = { ...source.config, gtids, until };
+  await kube.create(buildSourceWatchJob(context, { ...source.config, gtids, until }, source.volumes));
+  return undefined;
+}
+
+export function buildSourceWatchJob(
+  { cluster, settings }: Pick<ReconcileContext, "cluster" | "settings">,
+  config: SourceWatchConfig,
+  secrets: readonly PodVolumes[],
+): Job {
+  const { name: clusterName, namespace } = cluster.metadata;
   const [name, labels] = [resourceNames.sourceWatch(clusterName), buildClusterLabels(clusterName, COMPONENT)];
   const input: BackupCommandInput = { name, labels, command: "watch-source", config, store: { place: {} } };
-  const job: Job = {
+  return {
     apiVersion: "batch/v1",
     kind: "Job",
     metadata: { name, namespace, labels, ownerReferences: [buildClusterOwnerReference(cluster)] },
@@ -61,13 +71,11 @@ export async function startSourceWatch(
           graceSeconds: 5,
           options: { tolerations: cluster.spec.pod.tolerations },
           account: { automountServiceAccountToken: false },
-          container: buildStoreOnlyContainer(input, { secrets: source.volumes }),
+          container: buildStoreOnlyContainer(input, { secrets }),
         },
       }),
     },
   };
-  await kube.create(job);
-  return undefined;
 }
 
 export async function observeSourceWatch(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {

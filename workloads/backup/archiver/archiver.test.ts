@@ -19,5 +19,7 @@ test("does not release any backup for deletion before it has read the store", as
       ending.abort();
     },
   });
-  expect(states).toEqual([{ at: expect.any(String), bytes: 0, problem: expect.stringContaining("ENOENT") }]);
+  expect(states).toEqual([
+    { at: expect.any(String), bytes: 0, problem: expect.stringContaining("is missing or empty") },
+  ]);
 });
