@@ -16,9 +16,9 @@ data:
       address = "https://vault.example.com:8200"
     }
     auto_auth {
-      max_backoff = "10s" # Limits the delay after Vault is unsealed.
       method "kubernetes" {
-        config = { role = "shop" }
+        config      = { role = "shop" }
+        max_backoff = "10s" # Limits the delay after Vault is unsealed.
       }
     }
     template_config {

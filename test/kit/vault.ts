@@ -29,13 +29,17 @@ export interface SandboxVault {
   cleanUp(): Promise<unknown>;
 }
 
-/** Returns the directory of the program, which is statically linked. */
+/** The program needs no library, but is position-independent. */
+const LOADER = "lib64/ld-linux-x86-64.so.2";
+
+/** Returns the directory of the program on the host. */
 async function loadVaultImage(): Promise<string> {
   const prefix = join(getBuildCacheDir(), `vault-${VERSION}`);
   if (!existsSync(prefix)) await installCondaPackages(prefix, [`vault=${VERSION}`]);
   const folder = mkdtempSync(join(tmpdir(), "porpoise-image-"));
   try {
-    mkdirSync(join(folder, "root/bin"), { recursive: true });
+    for (const name of ["bin", "lib64"]) mkdirSync(join(folder, "root", name), { recursive: true });
+    copyFileSync(`/${LOADER}`, join(folder, "root", LOADER));
     copyFileSync(join(prefix, "bin/vault"), join(folder, "root/bin/vault"));
     const layer = await packImageLayer(join(folder, "root"), join(folder, "layer.tar"));
     const config = { name: VAULT_IMAGE, user: "100:100", entrypoint: ["/bin/vault"], env: ["PATH=/bin"] };
