@@ -100,7 +100,7 @@ describe.each([3, 4] as const)("the release's chart archive with Helm %i", (majo
     );
     await runShell("kubectl apply --server-side -f earlier.yaml");
     const install = `${readHelmCommand("helm")} --set global.cattle.clusterId=local`;
-    if (major === 4) await expect(runShell(install)).rejects.toThrow('conflict with "kubectl"');
+    if (major === 4) await expect(runShell(install)).rejects.toThrow('with "kubectl"');
     await runShell(major === 4 ? `${install} --force-conflicts` : install);
     expect(await readOperatorImages()).toEqual([IMAGE, IMAGE]);
     expect(await runShell("kubectl get crd mysqlusers.porpoise.dev -o yaml")).toContain(

@@ -46,6 +46,8 @@ export const UNEXERCISED_PERMISSIONS: Readonly<Record<string, string>> = {
     ["create", "delete", "get", "list"],
     NO_SNAPSHOTS,
   ),
+  ...justifyVerbs("apps/daemonsets", MANAGE_VERBS, "needed for proxies that run on every node"),
+  "porpoise.dev/mysqloperations create": "needed when the controller replaces a member automatically",
   "porpoise.dev/mysqlreadpools get": "needed for autoscaled pools",
   "porpoise.dev/mysqlreadpools/status patch": "needed for autoscaled pools",
   "pods/resize patch": "in-place resizing needs a kubelet, which the test does not run",

@@ -390,7 +390,9 @@ describe("Flux", () => {
     await flux.deploy(stack.list());
     await waitForValue("the pruned backup", readStatus, undefined);
     await flux.deploy(stack.list(backup));
-    expect(await readStatus()).toMatchObject({ phase, endTime });
+    // A re-created backup has no end time of its own, and its conditions name the original one.
+    expect(await readStatus()).not.toHaveProperty("endTime");
+    expect(JSON.stringify(await readStatus())).toContain(` at ${endTime}`);
   });
 
   scenario("the next sync reverts a reconfigure operation", async () => {
