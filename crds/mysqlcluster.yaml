@@ -1748,9 +1748,9 @@ spec:
                         file:
                           type: string
                           maxLength: 255
-                          x-kubernetes-validations: &keyFilePath
+                          x-kubernetes-validations:
                             - rule: "self.matches('^(/[-_a-zA-Z0-9][-_.a-zA-Z0-9]*)+$')"
-                              messageExpression: "'must be an absolute path of letters, digits, dots, dashes and underscores; got ' + self + '. Use a path such as /keys/keyring.'"
+                              messageExpression: "'spec.encryption.keyring.file: must be an absolute path of letters, digits, dots, dashes and underscores; got ' + self + '. Use a path such as /keys/keyring.'"
                           description: >-
                             Path of a file from spec.keyProvider that holds the key. During a rotation, provide the
                             previous value in <file>.former. A change causes a rolling restart.
@@ -2512,7 +2512,9 @@ spec:
                         file:
                           type: string
                           maxLength: 255
-                          x-kubernetes-validations: *keyFilePath
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^(/[-_a-zA-Z0-9][-_.a-zA-Z0-9]*)+$')"
+                              messageExpression: "'spec.backup.encryption.file: must be an absolute path of letters, digits, dots, dashes and underscores; got ' + self + '. Use a path such as /keys/backup.'"
                           description: Path of a file from spec.keyProvider that holds the key as 64 hexadecimal digits.
                         secretName:
                           {

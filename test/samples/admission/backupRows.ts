@@ -10,7 +10,7 @@ export const BACKUP_REJECTION_ROWS = [
   },
   {
     what: "a key file with a relative path",
-    says: "must be an absolute path of letters, digits, dots, dashes and underscores; got keys/keyring. Use a path such as /keys/keyring.",
+    says: "spec.encryption.keyring.file: must be an absolute path of letters, digits, dots, dashes and underscores; got keys/keyring. Use a path such as /keys/keyring.",
   },
   {
     what: "a key file that no volume provides",

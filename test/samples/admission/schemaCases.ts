@@ -215,7 +215,11 @@ export const SCHEMA_REJECTION_CASES: readonly AdmissionCase[] = [
   },
   {
     create: clusterFixture({ encryption: { keyring: { file: "keys/keyring" } } }),
-    says: "must be an absolute path of letters, digits, dots, dashes and underscores; got keys/keyring. Use a path such as /keys/keyring.",
+    says: "spec.encryption.keyring.file: must be an absolute path of letters, digits, dots, dashes and underscores; got keys/keyring. Use a path such as /keys/keyring.",
+  },
+  {
+    create: clusterFixture({ backup: { encryption: { file: "/keys/../backup" } } }),
+    says: "spec.backup.encryption.file: must be an absolute path of letters, digits, dots, dashes and underscores; got /keys/../backup. Use a path such as /keys/backup.",
   },
   {
     create: clusterFixture({ failover: { electionTimeout: "300ms" } }),
