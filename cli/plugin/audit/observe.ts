@@ -8,7 +8,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import { parseNamespacePolicy, type NamespacePolicy } from "../../../api/policy/namespacePolicy";
 import type { ObservedPolicyState } from "../../../api/policy/stateChecks";
-import { isForbiddenError } from "../../../lib/kube/errors";
+import { unlessForbidden } from "../../../lib/kube/errors";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 
@@ -19,12 +19,6 @@ export interface AuditSubject {
   /** Undefined if the user may not read the Namespace. */
   readonly policy: NamespacePolicy | undefined;
 }
-
-const unlessForbidden = <T>(read: Promise<T>): Promise<T | undefined> =>
-  read.catch((error: unknown) => {
-    if (isForbiddenError(error)) return undefined;
-    throw error;
-  });
 
 /** Reads each namespace once, however many clusters it has. */
 function oncePerNamespace<T>(read: (namespace: string) => Promise<T>): (namespace: string) => Promise<T> {
