@@ -28,7 +28,7 @@ export function validateCharacterSet(
   return reject("collation", `does not match character set ${charset}`, collation, remedy);
 }
 
-/** `name` is a character set or a collation. Whoever writes utf8mb3 knows about its limit. */
+/** Warns if a character set or collation uses the alias utf8. An explicit utf8mb3 is assumed to be deliberate. */
 export function warnThreeByteUtf8(path: FieldPath, name = ""): ValidationProblem[] {
   if (!/^utf8(_|$)/i.test(name)) return [];
   const what = `${name} selects ${getCollationCharset(name)}, which cannot store four-byte characters such as emoji`;
