@@ -31,9 +31,3 @@ export function matchesAccountHost(host: string, address: string): boolean {
 
 const toInteger = (address: string): number =>
   address.split(".").reduce((all, octet) => (all << 8) | Number(octet), 0);
-
-/** Splits the value of USER() or CURRENT_USER(). */
-export function splitAccountName(account: string): { readonly user: string; readonly host: string } {
-  const at = account.lastIndexOf("@");
-  return { user: account.slice(0, at), host: account.slice(at + 1) };
-}

@@ -1,7 +1,8 @@
 /** Forwards a client's login to the primary. MySQL checks the password, and the gateway the client's address. */
+import { splitAccountName } from "../../api/mysql/accountName";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
 import { isTlsRequest, parseLoginUsername } from "../link/packets";
-import { isUsernameAllowed, matchesAccountHost, selectsSameAccount, splitAccountName } from "./accounts";
+import { isUsernameAllowed, matchesAccountHost, selectsSameAccount } from "./accounts";
 import type { PacketChannel } from "./channel";
 import type { HostRestrictions } from "./primary";
 import { GatewayRefusal, RESPONSE, restrictClientHandshake, restrictServerGreeting } from "./protocol";

@@ -1,9 +1,9 @@
 /** Makes new clients wait during a failover, because some consumers do not survive a refused connection. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { splitAccountName } from "../../api/mysql/accountName";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
 import { getErrorMessage } from "../../lib/errorMessage";
 import { connectToBinlogSource, type BinlogSourceEndpoint } from "../backup/archiver/source";
-import { splitAccountName } from "./accounts";
 
 const PRIMARY_WAIT_MS = 20_000;
 const RETRY_MS = 250;

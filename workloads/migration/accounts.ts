@@ -5,6 +5,7 @@ import { hash as computeHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { escape, escapeId } from "mysql2";
+import { splitAccountName } from "../../api/mysql/accountName";
 import { isExcludedObject } from "../../api/kinds/migrationExclusions";
 import { isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
 import { matchesLikePattern } from "../../api/mysql/like";
@@ -25,13 +26,7 @@ import {
 } from "./accountOptions";
 import { isMigratedDatabase } from "./databaseFilter";
 import type { ExternalServerSession } from "./server";
-import {
-  formatAccountName,
-  readAccount,
-  splitAccountName,
-  type ExternalAccount,
-  type TextRow,
-} from "./sourceAccounts";
+import { formatAccountName, readAccount, type ExternalAccount, type TextRow } from "./sourceAccounts";
 import { ignoreDeniedTable } from "./trial/dialect";
 
 export interface AccountMigrationPlan {

@@ -1,5 +1,6 @@
 /** Reads accounts, roles and privileges from an external server. */
 import { escape, escapeId } from "mysql2";
+import { splitAccountName } from "../../api/mysql/accountName";
 import { splitPrivilegeList, STATIC_PRIVILEGES } from "../../api/mysql/privilegeNames";
 import { isJsonObject } from "../../lib/isJsonObject";
 import type { ExternalServerSession } from "./server";
@@ -22,11 +23,6 @@ export interface ExternalAccount {
   readonly extras?: readonly string[];
   /** The password from the Secret, if there is one. */
   readonly password?: string;
-}
-
-export function splitAccountName(name: string): { readonly user: string; readonly host: string } {
-  const at = name.lastIndexOf("@");
-  return { user: name.slice(0, at), host: name.slice(at + 1) };
 }
 
 /** An empty host, which every MariaDB role has, means the same as `%`. */
