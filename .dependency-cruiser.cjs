@@ -1,6 +1,5 @@
 /** The import rules (CONTRIBUTING.md, Repository layout). `make check` enforces them, type imports included. */
 const TEST_CODE = "\\.test\\.ts$|^test/";
-const UTILITIES = "lib/[^/]+$";
 
 const startsWith = (prefixes) => `^(${prefixes.join("|")})`;
 
@@ -11,19 +10,23 @@ const allowOnly = (folder, allowed, exceptFrom = []) => ({
   to: { dependencyTypes: ["local"], pathNot: startsWith([folder, ...allowed]) },
 });
 
-/** Lets each subfolder of `root` import only itself and the subfolders listed before it. */
-const orderLayers = (root, folders) => [
-  ...folders.map((folder, index) => ({
-    name: `layer ${root}${folder}`,
-    from: { path: `^${root}${folder}/`, pathNot: TEST_CODE },
-    to: { path: `^${root}[^/]+/`, pathNot: `^${root}(${folders.slice(0, index + 1).join("|")})/` },
-  })),
-  {
-    name: `every folder of ${root} must be listed as a layer`,
-    from: { path: `^${root}[^/]+/`, pathNot: `^${root}(${folders.join("|")})/` },
-    to: {},
-  },
-];
+/** Lets each of the folders below `root` import only itself and those listed before it. */
+const orderLayers = (root, list) => {
+  const folders = list.split(/\s+/);
+  const within = (layers) => `^${root}(${layers.join("|")})/`;
+  return [
+    ...folders.map((folder, index) => ({
+      name: `layer ${root}${folder}`,
+      from: { path: within([folder]), pathNot: "\\.test\\.ts$" },
+      to: { path: `^${root}`, pathNot: within(folders.slice(0, index + 1)) },
+    })),
+    {
+      name: `every folder of ${root} must be listed as a layer`,
+      from: { path: `^${root}[^/]+/`, pathNot: within(folders) },
+      to: {},
+    },
+  ];
+};
 
 /** Limits the files that may import a package. */
 const confinePackage = (name, importers) => ({
@@ -32,57 +35,58 @@ const confinePackage = (name, importers) => ({
   to: { path: `^node_modules/(@types/)?(${name})/` },
 });
 
-const BASE = ["api/", UTILITIES];
+const BASE = ["api/", "utils/"];
 const CLIENTS = [...BASE, "lib/(kube|agentClient)/", "package.json"];
 
 /** The files that assemble the Pepr module. They may import every capability and the webhooks. */
 const ASSEMBLY =
-  "^capabilities/(\\w+|\\w+/index|core/installation/(startModule|startController|peprCapability|backgroundTasks))\\.ts$";
+  "^capabilities/(\\w+|\\w+/index|core/startup/(startModule|startController|peprCapability|backgroundTasks))\\.ts$";
+
+const CORE_LAYERS = "cluster reconciler lookups restarts status queue metrics loop records";
+
+const AGENT_LAYERS = `supervisor runtime topology raft/core group/core store binlog peers mysqld accounts
+  replicaCluster member diagnostics routing http raft/mysqld group/mysqld raft/loop group/loop assembly`;
+
+const WORKLOAD_LAYERS = `store job binlog repository dataDirectory backup restore dump databaseRestore
+  restoreTest archiver migration link upgradeCheck binlogGateway metrics proxy`;
 
 /** The folders of capabilities/ that all features share, lowest first. */
-const SHARED_LAYERS = ["core/cluster", "core/run", "core/records", "backup/jobs"].map(
-  (folder) => `capabilities/${folder}/`,
-);
+const SHARED_LAYERS = [
+  ...CORE_LAYERS.split(" ").map((folder) => `capabilities/core/${folder}/`),
+  "capabilities/backup/jobs/",
+];
 
-const AGENT_LAYERS =
-  `supervisor topology raft group store binlog peers mysqld health systemAccounts site users replication
-  groupReplication sessions logs statements verify dataSwap forward publish drain http fence raftTopology groupTopology`.split(
-    /\s+/,
-  );
-
-/** The development tools, lowest first. The other scripts may import all of them. */
-const TOOL_LAYERS = ["scripts/lib/", "scripts/images/", "sandbox/", "test/kit/"];
+/** The development tools, lowest first. */
+const TOOL_LAYERS = ["scripts/lib/", "scripts/images/", "scripts/", "sandbox/", "test/kit/", "test/", "quickstart/"];
 
 const rules = [
   { name: "no cycles", from: {}, to: { circular: true } },
   { name: "no broken imports", from: {}, to: { couldNotResolve: true, path: "^\\.", pathNot: "/dist/" } },
 
-  {
-    name: "utilities are self-contained",
-    from: { path: `^${UTILITIES}`, pathNot: TEST_CODE },
-    to: { dependencyTypes: ["local"], pathNot: `^${UTILITIES}` },
-  },
+  allowOnly("utils/", []),
   allowOnly("api/", BASE),
   ...["kube", "agentClient", "keyring", "binlogSearch", "sqlDump"].map((library) => allowOnly(`lib/${library}/`, BASE)),
   allowOnly("agent/", [...BASE, "lib/(keyring|binlogSearch)/"]),
   allowOnly("agent/supervisor/", []),
-  allowOnly("agent/raft/", BASE),
-  allowOnly("agent/group/", BASE),
-  allowOnly("workloads/(backup|binlogGateway|link|migration)/", [...BASE, "lib/(keyring|binlogSearch|sqlDump)/"]),
-  ...["backup/store", "metrics", "proxy"].map((folder) => allowOnly(`workloads/${folder}/`, BASE)),
-  allowOnly("workloads/backup/catalog/", [...BASE, "lib/keyring/"]),
+  allowOnly("agent/raft/core/", BASE),
+  allowOnly("agent/group/core/", BASE),
+  allowOnly("workloads/", [...BASE, "lib/(keyring|binlogSearch|sqlDump)/"]),
+  ...["store", "metrics", "proxy"].map((folder) => allowOnly(`workloads/${folder}/`, BASE)),
+  allowOnly("workloads/repository/catalog/", [...BASE, "lib/keyring/"]),
   allowOnly("webhooks/", [...BASE, "kinds.ts"]),
-  allowOnly("capabilities/", [...CLIENTS, "kinds.ts", "webhooks/", "runtime-patches.ts"]),
+  allowOnly("capabilities/", [...CLIENTS, "kinds.ts", "webhooks/"]),
   allowOnly("capabilities/", [...CLIENTS, "kinds.ts"], [ASSEMBLY]),
   allowOnly("cli/", [...CLIENTS, "lib/sqlDump/"]),
   ...TOOL_LAYERS.map((layer, index) => ({
     name: `layer ${layer}`,
     from: { path: `^${layer}`, pathNot: "\\.test\\.ts$" },
-    to: { path: "^(scripts|sandbox|test)/", pathNot: startsWith(TOOL_LAYERS.slice(0, index + 1)) },
+    to: { path: "^(scripts|sandbox|test|quickstart)/", pathNot: startsWith(TOOL_LAYERS.slice(0, index + 1)) },
   })),
 
-  ...orderLayers("api/", ["generated", "kinds", "mysql", "wire", "plan", "policy"]),
+  ...orderLayers("api/", "generated kinds mysql wire plan policy"),
   ...orderLayers("agent/", AGENT_LAYERS),
+  ...orderLayers("workloads/", WORKLOAD_LAYERS),
+  ...orderLayers("workloads/repository/", "catalog backups differential transfer archive"),
   ...SHARED_LAYERS.map((layer, index) => ({
     name: `layer ${layer}`,
     from: { path: `^${layer}`, pathNot: TEST_CODE },
@@ -97,33 +101,32 @@ const rules = [
     name: "the rest of the agent uses Topology instead of the Raft state",
     from: {
       path: "^agent/",
-      pathNot: [TEST_CODE, "^agent/(raft|raftTopology|store|replication)/", "^agent/(runner|ports)\\.ts$"],
+      pathNot: [TEST_CODE, "^agent/(raft|store)/"],
     },
-    to: { path: "^agent/raft/" },
+    to: { path: "^agent/raft/core/" },
   },
   {
     name: "the consensus cores perform no I/O",
-    from: { path: "^agent/(raft|group)/", pathNot: TEST_CODE },
+    from: { path: "^agent/(raft|group)/core/", pathNot: TEST_CODE },
     to: { dependencyTypes: ["core"] },
   },
 
   confinePackage("pepr|kubernetes-fluent-client", [
-    "(pepr|kinds|runtime-patches)\\.ts",
+    "(pepr|kinds)\\.ts",
     "webhooks/index",
-    "capabilities/core/installation/(startModule|peprCapability)",
+    "capabilities/core/startup/(startModule|peprCapability)",
     "lib/kube/client.ts",
   ]),
   confinePackage("mysql2", [
-    "agent/(mysqld|site|systemAccounts|users|replication|groupReplication|verify)/",
-    "workloads/backup/(archiver|physical|databases|dump)/",
-    "workloads/(link|migration|metrics|proxy)/",
+    "agent/(mysqld|accounts|replicaCluster|member|raft/mysqld|group/mysqld|diagnostics/(verify|binlogs))/",
+    "workloads/(?!store/|repository/)",
     "test/",
-    "scripts/quickstart/",
+    "quickstart/",
     "sandbox/",
   ]),
   confinePackage("valibot", ["api/wire/"]),
   confinePackage("express", ["agent/http/", "test/"]),
-  confinePackage("@aws-sdk|@smithy|@azure|google-auth-library", ["workloads/backup/", "test/"]),
+  confinePackage("@aws-sdk|@smithy|@azure|google-auth-library", ["workloads/store/", "test/"]),
 ];
 
 module.exports = {

@@ -27,7 +27,7 @@ help: ## List the most common targets
 	@$(LIST_TARGETS) | grep -E '^  make ($(COMMON_TARGETS)) '
 
 quickstart: $(DEPS) ## Demonstrate failover in the sandbox, or in the cluster that KUBECONFIG points to
-	@$(TSX) scripts/quickstart/main.ts
+	@$(TSX) quickstart/main.ts
 
 help-all: ## List all targets and their variables
 	@echo "Usage: make <target> [VARIABLE=value ...]"
@@ -65,7 +65,7 @@ sandbox-up: $(DEPS) ## Start the sandbox. Kubernetes is downloaded if micromamba
 	@$(TSX) sandbox/main.ts up
 
 sandbox-extras: $(DEPS) ## Add the proxy and exporter images and a CSI driver
-	@$(TSX) scripts/quickstart/extras.ts
+	@$(TSX) quickstart/extras.ts
 
 sandbox-status: $(DEPS) ## Show which checkout owns the sandbox and which processes are running
 	@$(TSX) sandbox/main.ts status
@@ -74,7 +74,7 @@ sandbox-shell: $(DEPS) ## Open a shell with kubectl and kubectl porpoise for the
 	@$(TSX) sandbox/main.ts shell
 
 sandbox-mysql: $(DEPS) ## Connect the mysql client to a cluster's primary ## C=shop NS=default
-	@$(TSX) scripts/quickstart/mysql.ts
+	@$(TSX) quickstart/mysql.ts
 
 sandbox-fault: $(DEPS) ## Inject a fault, or list the available faults if F is not set ## F="kill shop-0-0 mysqld"
 	@$(TSX) sandbox/main.ts fault $(F) || test -z "$(F)"
@@ -88,49 +88,49 @@ sandbox-down: $(DEPS) ## Remove the sandbox and everything in it
 ##@ Tests (see docs/testing.md)
 
 check: $(DEPS) ## Check types, lint, formatting, spelling and the build
-	@$(TSX) scripts/test.ts check
+	@$(TSX) test/runner/main.ts check
 
 test: $(DEPS) ## Run what CI runs: checks and the unit, process, fault, end-to-end and simulation tests
-	@$(TSX) scripts/test.ts test
+	@$(TSX) test/runner/main.ts test
 
 test-unit: $(DEPS) ## Run the fast unit tests, as npm test does. They need no root privileges or cluster
-	@$(TSX) scripts/test.ts unit
+	@$(TSX) test/runner/main.ts unit
 
 test-feature: $(DEPS) ## Run all process and end-to-end tests of one feature, for example FEATURE=backup
-	@$(TSX) scripts/test.ts feature "$(FEATURE)"
+	@$(TSX) test/runner/main.ts feature "$(FEATURE)"
 
 test-long: $(DEPS) ## Run every test and variant that CI does not, with one result per file in out/long ## RESUME=1 ONLY=word,word MINUTES= SHARD=1/6
-	@PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) scripts/testLong.ts
+	@PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) test/runner/long.ts
 
 test-process: $(DEPS) ## Run the short and long tests of real agents and mysqld, without Kubernetes ## MYSQL=8.4 selects another series
-	@$(TSX) scripts/test.ts process
+	@$(TSX) test/runner/main.ts process
 
 test-series: $(DEPS) ## Run agent, backup and dump tests on another MySQL series (needs micromamba) ## MYSQL=8.0|8.4
-	@MYSQL=$(or $(MYSQL),8.0) $(TSX) scripts/test.ts series
+	@MYSQL=$(or $(MYSQL),8.0) $(TSX) test/runner/main.ts series
 
 test-series-e2e: $(DEPS) ## Run the short end-to-end tests on another MySQL series (needs micromamba) ## MYSQL=8.4|8.0
 	@MYSQL=$(or $(MYSQL),8.4) npx vitest run --project e2e
 
 test-e2e: $(DEPS) ## Run the short and long end-to-end tests in the sandbox
-	@$(TSX) scripts/test.ts e2e
+	@$(TSX) test/runner/main.ts e2e
 
 test-changes: $(DEPS) ## Test documented procedures: operations, drains, quorum loss, installation and removal
-	@$(TSX) scripts/test.ts changes
+	@$(TSX) test/runner/main.ts changes
 
 test-drills: $(DEPS) ## Cause incidents in the sandbox, and check the alerts, the runbooks and every row ## ONLY=name,name LANES=3 MINUTES= RESUME=1
 	@ONLY=$(ONLY) LANES=$(LANES) MINUTES=$(MINUTES) RESUME=$(RESUME) PATH="$$PWD/node_modules/.bin:$$PATH" vitest run --project drills --reporter=verbose
 
 test-installation: $(DEPS) ## Test RBAC, Helm, certificates and operator failures against real API servers
-	@$(TSX) scripts/test.ts installation
+	@$(TSX) test/runner/main.ts installation
 
 test-first-steps: $(DEPS) ## Run the README's commands as printed, in fresh clones of the last commit
-	@$(TSX) scripts/test.ts first-steps
+	@$(TSX) test/runner/main.ts first-steps
 
 test-upgrade: $(DEPS) ## Upgrade from an earlier release under write load, and check that nothing is disrupted ## FROM=commit
 	@FROM=$(FROM) $(TSX) test/bench/upgrade.ts
 
 test-console: $(DEPS) ## Test the console in a browser (chromium on the PATH, or PORPOISE_BROWSER) ## PICTURES=1 retakes the screenshots of docs/console.md
-	@PICTURES=$(PICTURES) $(TSX) scripts/test.ts console
+	@PICTURES=$(PICTURES) $(TSX) test/runner/main.ts console
 
 test-dashboards: $(DEPS) ## Test monitoring through a failover and retake the dashboard screenshots
 	@PICTURES=1 node_modules/.bin/vitest run --project process-long test/process/long/monitoring/exporterAndDashboards.test.ts
@@ -140,13 +140,13 @@ test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults t
 		$(if $(MINUTES),--minutes $(MINUTES)) $(if $(LEDGER),--ledger)
 
 test-model: $(DEPS) ## Apply generated changes, mistakes and reverts to simulated clusters ## SEQUENCES=2000 SEED=1
-	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 test/model/model.test.ts
+	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 test/models/cluster/model.test.ts
 
 test-store-model: $(DEPS) ## Check retention, pruning and restores over simulated months against a model ## SEQUENCES=2000 SEED=1
-	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) PATH="$$PWD/node_modules/.bin:$$PATH" vitest run --project unit --reporter=dot --bail=5 test/storeModel
+	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) PATH="$$PWD/node_modules/.bin:$$PATH" vitest run --project unit --reporter=dot --bail=5 test/models/backupStore
 
 test-model-sandbox: $(DEPS) ## Apply generated changes, mistakes and reverts to real pods, and verify every row ## STEPS=200 SEED=1 LANES=2; SHRINK=1 shortens a failing sequence
-	@STEPS=$(STEPS) SEED=$(SEED) LANES=$(LANES) SHRINK=$(SHRINK) $(TSX) test/model/sandbox/main.ts
+	@STEPS=$(STEPS) SEED=$(SEED) LANES=$(LANES) SHRINK=$(SHRINK) $(TSX) test/models/cluster/sandbox/main.ts
 
 test-mutants: $(DEPS) ## Break one invariant at a time and check that the simulation detects it
 	@$(TSX) test/sim/mutants.main.ts
@@ -155,16 +155,16 @@ test-fuzz: $(DEPS) ## Fuzz every parser with corrupt files and messages under a 
 	@MINUTES=$(MINUTES) SEED=$(SEED) TARGET=$(TARGET) COUNT=$(COUNT) PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) test/fuzz/main.ts
 
 test-faults: $(DEPS) ## Inject faults under client load and verify the data after each ## N=20 SEED= MEMBERS=1,2+witness,3,5 FAULT= LOAD=; LEDGER=1 records the results
-	@N=$(N) SEED=$(SEED) MEMBERS=$(MEMBERS) FAULT=$(FAULT) LOAD=$(LOAD) $(TSX) test/faults/main.ts
+	@N=$(N) SEED=$(SEED) MEMBERS=$(MEMBERS) FAULT=$(FAULT) LOAD=$(LOAD) $(TSX) test/faults/members/main.ts
 
 test-backup-faults: $(DEPS) ## Inject faults during backups, restores and archiving, and verify every row ## N=200 SEED= FROM= FAULT= STORE=volume|s3 LANES=2 FULL_EVERY=3
-	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) STORE=$(STORE) LANES=$(LANES) $(TSX) test/backupFaults/main.ts
+	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) STORE=$(STORE) LANES=$(LANES) $(TSX) test/faults/backup/main.ts
 
 test-proxy-faults: $(DEPS) ## Inject member and proxy faults, with eight client drivers per proxy ## N=50 PROXY=haproxy,router (or proxysql) SEED= FROM= FAULT= TOPOLOGY=
-	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) PROXY=$(PROXY) TOPOLOGY=$(TOPOLOGY) $(TSX) test/proxyFaults/main.ts
+	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) PROXY=$(PROXY) TOPOLOGY=$(TOPOLOGY) $(TSX) test/faults/proxy/main.ts
 
 test-sweep: $(DEPS) ## Check that no MySQL option that admission accepts can stop a cluster ## N=groups SEED= ONLY=option,option WAY=online MINUTES=4 RESUME=1
-	@SEED=$(SEED) N=$(N) ONLY=$(ONLY) WAY=$(WAY) GROUP=$(GROUP) MINUTES=$(MINUTES) RESUME=$(RESUME) $(TSX) test/sweep/main.ts
+	@SEED=$(SEED) N=$(N) ONLY=$(ONLY) WAY=$(WAY) GROUP=$(GROUP) MINUTES=$(MINUTES) RESUME=$(RESUME) $(TSX) test/faults/options/main.ts
 
 test-statements: $(DEPS) ## Test how one client's large commits and long locks affect other clients ## MB=300 (commit size) MBIT=100 (link speed) HOLD_S=15 (lock time) ONLY=name,name
 	@$(TSX) test/faults/statements/main.ts

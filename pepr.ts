@@ -1,5 +1,5 @@
 /** The Pepr module. The admission pods and the controller pod both run it. */
-import "./runtime-patches"; // Must come first: it patches libraries that the other imports load.
+import "./capabilities/core/startup/runtimePatches"; // Must come first: it patches libraries that the other imports load.
 import { PeprModule } from "pepr";
 import { accountsCapability } from "./capabilities/accounts";
 import { backupCapability } from "./capabilities/backup";
@@ -11,8 +11,8 @@ import { operationsCapability } from "./capabilities/operations";
 import { scalingCapability } from "./capabilities/scaling";
 import { tlsCapability } from "./capabilities/tls";
 import { updatesCapability } from "./capabilities/updates";
-import { createPeprCapability } from "./capabilities/core/installation/peprCapability";
-import { startModule } from "./capabilities/core/installation/startModule";
+import { createPeprCapability } from "./capabilities/core/startup/peprCapability";
+import { startModule } from "./capabilities/core/startup/startModule";
 import config from "./package.json";
 
 const capabilities = [

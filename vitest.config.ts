@@ -14,7 +14,7 @@ const DRILLS = {
   maxConcurrency: Number(process.env["LANES"] || 3),
 };
 
-/** The `unit` project needs only Node.js. scripts/test/stages.ts maps the make targets to projects. */
+/** The `unit` project needs only Node.js. test/runner/stages.ts maps the make targets to projects. */
 export default defineConfig({
   test: {
     // With a cache, Vitest orders files by their last duration. Every run should use the order of a clean
@@ -25,10 +25,10 @@ export default defineConfig({
         test: {
           name: "unit",
           include: [
-            "{agent,api,capabilities,cli,lib,sandbox,scripts,webhooks,workloads}/**/*.test.ts",
-            "test/*.test.ts",
-            "test/{bench,kit,model,plan,sim,storeModel,sweep}/**/*.test.ts",
-            "test/{faults,backupFaults,drills}/*.test.ts",
+            "{agent,api,capabilities,cli,lib,quickstart,sandbox,scripts,utils,webhooks,workloads}/**/*.test.ts",
+            "test/{bench,kit,models,runner,sim,unit}/**/*.test.ts",
+            "test/faults/!(checker)/*.test.ts",
+            "test/drills/*.test.ts",
           ],
           testTimeout: TIMEOUT_MS.unit,
           hookTimeout: TIMEOUT_MS.unit,

@@ -3,25 +3,25 @@
  * under the supervisor, either in a pod or, with AGENT_OVERRIDE_ENV, anywhere else.
  */
 import * as path from "node:path";
-import { getErrorMessage } from "../lib/errorMessage";
+import { getErrorMessage } from "../utils/errorMessage";
 import { BUNDLE_CHECK_FLAG, BUNDLE_CHECK_OUTPUT } from "../api/wire/agentUpdate";
 import { SEARCH_COMMAND } from "../api/wire/transactionSearch";
 import { serveSearchRequest } from "../lib/binlogSearch/serve";
 import type { FencedInstance, ClusterIntent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../api/wire/publish";
-import { startAgent } from "./startup";
-import { writeClientOptions } from "./clientOptions";
-import { mayStoredObjectsReadInsertIds } from "./drain/insertIds";
-import { ReplicaDrain } from "./drain/replicaDrain";
-import { createExecutedGtidsReader } from "./drain/successorWait";
-import { SwitchoverDrain } from "./drain/switchoverDrain";
-import { getPeerHost, readAgentEnv, type AgentEnv } from "./env";
-import { findInstanceFence, stopMysqldWhenFenced } from "./fence/fence";
-import { createFencedAgentApi, createFencedProbes, checkMysqldStopped } from "./fence/fencedMember";
-import { buildFencedStatus } from "./fence/fencedStatus";
-import { readCorruptionRecord, summariseCorruption } from "./mysqld/corruptionRecord";
-import { watchHostStats } from "./hostStats";
+import { startAgent } from "./assembly/startup";
+import { writeClientOptions } from "./assembly/clientOptions";
+import { mayStoredObjectsReadInsertIds } from "./routing/drain/insertIds";
+import { ReplicaDrain } from "./routing/drain/replicaDrain";
+import { createExecutedGtidsReader } from "./routing/drain/successorWait";
+import { SwitchoverDrain } from "./routing/drain/switchoverDrain";
+import { getPeerHost, readAgentEnv, type AgentEnv } from "./runtime/env";
+import { findInstanceFence, stopMysqldWhenFenced } from "./assembly/fence/fence";
+import { createFencedAgentApi, createFencedProbes, checkMysqldStopped } from "./assembly/fence/fencedMember";
+import { buildFencedStatus } from "./assembly/fence/fencedStatus";
+import { readCorruptionRecord, summariseCorruption } from "./mysqld/storage/corruptionRecord";
+import { watchHostStats } from "./runtime/hostStats";
 import {
   createAgentApi,
   canServeReads,
@@ -37,24 +37,24 @@ import { createSwitchoverCheck, type SwitchoverCheck } from "./http/switchoverCh
 import { createAgentUpgradeHandler, hashRunningBundle } from "./http/agentUpgrade";
 import { createInPlaceRestoreHandler } from "./http/restore";
 import { createAgentIdentityCheck, listenWithoutTls, listenWithMutualTls } from "./http/servers";
-import { forwardLateClients, yieldToNewPrimary } from "./lateClients";
-import { createAgentLogger, type AgentLogger } from "./log";
-import { QueryLogWatcher } from "./logs/watch";
-import { RootBlockerMonitor } from "./sessions/blocker";
-import { SessionManager } from "./sessions/manager";
-import { createMysqldForTopology, type MysqldWithTopologyFactory } from "./memberTopology";
-import { killMysqldViaSupervisor } from "./mysqld/supervisorClient";
-import { printDecryptedBinlog } from "./mysqld/printLog";
-import { openMemberLogs } from "./mysqld/searchLogs";
+import { forwardLateClients, yieldToNewPrimary } from "./assembly/lateClients";
+import { createAgentLogger, type AgentLogger } from "./runtime/log";
+import { QueryLogWatcher } from "./diagnostics/logs/watch";
+import { RootBlockerMonitor } from "./diagnostics/sessions/blocker";
+import { SessionManager } from "./diagnostics/sessions/manager";
+import { createMysqldForTopology, type MysqldWithTopologyFactory } from "./assembly/memberTopology";
+import { killMysqldViaSupervisor } from "./mysqld/lifecycle/supervisorClient";
+import { printDecryptedBinlog } from "./diagnostics/binlogs/printLog";
+import { openMemberLogs } from "./diagnostics/binlogs/searchLogs";
 import {
   fetchPeerStatus,
   fetchPrimaryAddresses,
   publishThroughPeer,
   requestPeerDrain,
   selectVerificationPeers,
-} from "./peerRequests";
-import { createDataVerifier } from "./verify/job";
-import { sleep } from "./sleep";
+} from "./assembly/peerRequests";
+import { createDataVerifier } from "./diagnostics/verify/job";
+import { sleep } from "./runtime/sleep";
 import {
   createAddressCache,
   createPeerNetwork,
@@ -63,7 +63,7 @@ import {
   type CertificateSource,
   type PeerNetwork,
 } from "./peers";
-import { systemClock } from "./ports";
+import { systemClock } from "./raft/loop/ports";
 import {
   createFilePublishTarget,
   createKubePublishTarget,
@@ -74,12 +74,12 @@ import {
   SERVICE_ACCOUNT_DIRECTORY,
   withProxyNotifications,
   type EndpointPublishTarget,
-} from "./publish";
-import { preserveDiscardedLogKeys } from "./dataSwap/discardedLogKeys";
-import { finishPendingDataSwap } from "./dataSwap/swap";
-import { keepProgramCodeResident } from "./residentCode";
-import { watchEventLoopStalls } from "./stalls";
-import { StatementCostHistory } from "./statements/history";
+} from "./routing/publish";
+import { preserveDiscardedLogKeys } from "./member/dataSwap/discardedLogKeys";
+import { finishPendingDataSwap } from "./member/dataSwap/swap";
+import { keepProgramCodeResident } from "./runtime/residentCode";
+import { watchEventLoopStalls } from "./runtime/stalls";
+import { StatementCostHistory } from "./diagnostics/statements/history";
 import { isDiskFullError } from "./store/diskFull";
 import { openAgentStateStore, type AgentStateStore } from "./store/store";
 import { isElectedLeader } from "./topology/member";

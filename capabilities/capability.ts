@@ -7,9 +7,9 @@ import type { KubeClient } from "../lib/kube/port";
 import type { AdmissionHandlers } from "../webhooks/common/admission";
 import type { ControllerSettings } from "./core/cluster/settings";
 import type { PackageConfigMapManager } from "./core/bundles/packageConfigMaps";
-import type { CacheReader, ClusterLookup } from "./core/run/clusterLookup";
-import type { ControllerMetrics, ControllerMetricSources } from "./core/run/metrics";
-import type { Reconciler } from "./core/run/reconciler";
+import type { CacheReader, ClusterLookup } from "./core/reconciler/clusterLookup";
+import type { ControllerMetrics, ControllerMetricSources } from "./core/metrics/metrics";
+import type { Reconciler } from "./core/reconciler/reconciler";
 import type { MysqlProbe } from "./network/services/mysqlProbe";
 import type { Watch } from "./watching";
 

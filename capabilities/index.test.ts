@@ -3,7 +3,7 @@ import { LABEL } from "../api/kinds/labels";
 import type { KubeListQuery, KubeWatchSource, KubeWatchListener } from "../lib/kube/port";
 import { WatchHealthTracker } from "../lib/kube/watchHealth";
 import * as capabilities from "./index";
-import { createPeprCapability } from "./core/installation/peprCapability";
+import { createPeprCapability } from "./core/startup/peprCapability";
 import { CONTROLLER_PERMISSIONS, describeWatches } from "./permissions";
 import { createWatchCache } from "./watching";
 import type { CapabilityDependencies } from "./capability";

@@ -3,11 +3,11 @@ import type { RbacPermission } from "../api/kinds/permissions";
 import { EVENT_PERMISSIONS } from "../lib/kube/events";
 import type { CapabilityDependencies, CapabilityRuntime } from "./capability";
 import * as capabilities from "./index";
-import { WEBHOOK_RENEWAL_PERMISSIONS } from "./core/installation/renewal";
+import { WEBHOOK_RENEWAL_PERMISSIONS } from "./core/startup/renewal";
 import { PACKAGE_CONFIGMAP_PERMISSIONS } from "./core/bundles/packageConfigMaps";
-import type { Reconciler } from "./core/run/reconciler";
-import { sortReconcilers } from "./core/run/reconcilerOrder";
-import { MYSQLCLUSTER_PERMISSIONS } from "./core/run/permissions";
+import type { Reconciler } from "./core/reconciler/reconciler";
+import { sortReconcilers } from "./core/reconciler/reconcilerOrder";
+import { MYSQLCLUSTER_PERMISSIONS } from "./core/reconciler/permissions";
 import type { Watch } from "./watching";
 
 /** `setUp` only stores its dependencies and reads the clock, so the clients can be left out. */

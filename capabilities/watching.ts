@@ -1,5 +1,5 @@
 /** Delivers the events of the bounded informers (lib/kube/cache.ts) to the capabilities' watch handlers. */
-import { getErrorMessage } from "../lib/errorMessage";
+import { getErrorMessage } from "../utils/errorMessage";
 import { API_VERSION } from "../api/kinds/names";
 import { KubeObjectCache } from "../lib/kube/cache";
 import { isUnknownKindError, isForbiddenError } from "../lib/kube/errors";

@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { unpackDebianPackage, type DebianPackage } from "../scripts/images/debianPackage";
-import { getErrorMessage } from "../lib/errorMessage";
+import { getErrorMessage } from "../utils/errorMessage";
 import { hasMicromamba, installCondaPackages } from "./conda";
 import { getBuildCacheDir } from "../scripts/lib/directories";
 import { getSandboxPaths } from "./config";

@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { formatDeviceNumber } from "../agent/health/diskIo";
+import { formatDeviceNumber } from "../agent/member/health/diskIo";
 import { getSandboxNode, getSandboxPaths, SANDBOX_NODES } from "./config";
 import { findRunningPod, listContainerProcesses, type RunningPod } from "./containers";
 import { kubectl, getPodIp, parsePodReference } from "./kube";

@@ -8,7 +8,7 @@
 import { chmod, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { V1PersistentVolume, V1PersistentVolumeClaim, V1StorageClass } from "@kubernetes/client-node";
-import { getErrorMessage } from "../lib/errorMessage";
+import { getErrorMessage } from "../utils/errorMessage";
 import { HttpKubeClient } from "../lib/kube/client";
 import { KubeInformer } from "../lib/kube/informer";
 import { toObjectRef, type KubeObject } from "../lib/kube/objects";

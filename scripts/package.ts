@@ -16,7 +16,7 @@ const FOLDER = join(CHECKOUT_ROOT, "dist", "cli");
 const PAGE = "cli/console/page/main.tsx";
 
 /** The entry points of the bundles in the manifest. */
-const POD_ENTRY_POINTS = ["pepr.ts", "agent/main.ts", "agent/supervisor/main.ts", "workloads/backup/main.ts"];
+const POD_ENTRY_POINTS = ["pepr.ts", "agent/main.ts", "agent/supervisor/main.ts", "workloads/main.ts"];
 
 async function prepare(): Promise<void> {
   // The package must not depend on the environment in which it is built.

@@ -3,8 +3,8 @@
  * early as possible, because transactions to discard were written last and a month of logs can be thousands
  * of files.
  */
-import { pathExists } from "../../lib/pathExists";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { pathExists } from "../../utils/pathExists";
+import { getErrorMessage } from "../../utils/errorMessage";
 import {
   countGtids,
   EMPTY_GTID_SET,

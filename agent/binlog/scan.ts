@@ -2,7 +2,7 @@
  * Scans a binary log event by event. Memory use is bounded regardless of the size of the file or of an event.
  */
 import { open, type FileHandle } from "node:fs/promises";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import type { GtidSet } from "../../api/mysql/gtid";
 import * as format from "../../api/mysql/binlog";
 import {

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { MEMBER_A, MEMBER_B, THREE_VOTER_CONFIG, sampleLeaderState } from "../../test/samples/raft";
 import { createFakeRaftTopology } from "../../test/samples/topology";
-import type { AgentLogger } from "../log";
-import type { RaftState } from "../raft/types";
+import type { AgentLogger } from "../runtime/log";
+import type { RaftState } from "../raft/core/types";
 import { createAgentUpgradeHandler, hashAgentBundle, type AgentUpgradeDependencies } from "./agentUpgrade";
 
 const quiet = (): void => undefined;

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { ACCOUNTS_INSPECTION_REQUEST_SCHEMA } from "../../api/wire/accountsInspection";
 import { PASSWORDS_REQUEST_SCHEMA } from "../../api/wire/passwords";
 import { parseWireMessage } from "../../api/wire/schema";
@@ -11,19 +11,19 @@ import { TRANSACTION_SKIP_REQUEST_SCHEMA, WRITER_ROLE_REQUEST_SCHEMA } from "../
 import { SWITCHOVER_REQUEST_SCHEMA } from "../../api/wire/transfer";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
 import { digestActiveCertificate } from "../../api/plan/activeCertificate";
-import type { ReplicaDrain } from "../drain/replicaDrain";
-import { readPrivateMemoryBytes, type HostStats } from "../hostStats";
-import type { AuthCacheWarmerPort } from "../users/logins/authCacheWarmer";
-import type { UpgradeChecker } from "../mysqld/upgradeCheck";
+import type { ReplicaDrain } from "../routing/drain/replicaDrain";
+import { readPrivateMemoryBytes, type HostStats } from "../runtime/hostStats";
+import type { AuthCacheWarmerPort } from "../accounts/users/logins/authCacheWarmer";
+import type { UpgradeChecker } from "../mysqld/lifecycle/upgradeCheck";
 import type {
   DeclaredAccountsPort,
   DiskTestPort,
   SiteSwitchoverPort,
   DataVerificationPort,
-} from "../replication/control";
+} from "../member/control";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { CertificateSource } from "../peers";
-import type { EndpointPublisher, PrimaryServiceWatcher, ProxyRouteNotifier } from "../publish";
+import type { EndpointPublisher, PrimaryServiceWatcher, ProxyRouteNotifier } from "../routing/publish";
 import type { ReplicationTopology } from "../topology/topology";
 import { parseAccountsRequest } from "./accountsRequest";
 import type { AgentApi, AgentHealthEndpoints } from "./apps";
@@ -33,11 +33,11 @@ import type { QuorumRecoveryHandler } from "./recovery";
 import type { AgentUpgradeHandler } from "./agentUpgrade";
 import type { InPlaceRestoreHandler } from "./restore";
 import { buildMemberStatus, redactMemberStatus } from "./status";
-import type { DataVerifier } from "../verify/job";
-import { handleChecksumRequest } from "../verify/reader";
-import type { RootBlockerMonitor } from "../sessions/blocker";
-import type { SessionManager } from "../sessions/manager";
-import type { StatementStatisticsSource } from "../statements/history";
+import type { DataVerifier } from "../diagnostics/verify/job";
+import { handleChecksumRequest } from "../diagnostics/verify/reader";
+import type { RootBlockerMonitor } from "../diagnostics/sessions/blocker";
+import type { SessionManager } from "../diagnostics/sessions/manager";
+import type { StatementStatisticsSource } from "../diagnostics/statements/history";
 import type { SwitchoverCheck } from "./switchoverCheck";
 
 export interface AgentApiDependencies {

@@ -26,7 +26,7 @@ import { ROUTE_PATH, type AgentRoute } from "../../api/wire/route";
 import type { SwitchoverResponse } from "../../api/wire/transfer";
 import type { QuorumRecoveryResult, QuorumRecoveryPlan } from "../../api/wire/recovery";
 import type { InPlaceRestoreResponse } from "../../api/wire/restore";
-import type { EndpointPublishOutcome } from "../publish/conditionalWrite";
+import type { EndpointPublishOutcome } from "../routing/publish/conditionalWrite";
 import { MEMBERS_PORT_HEADER } from "../peers";
 import { MAX_PEER_MESSAGE_BYTES } from "../peers/frames";
 import type { PeerMessageSender, PeerMessageRejection } from "../topology/topology";
@@ -37,7 +37,7 @@ import type { QuorumRecoveryRejection } from "./recovery";
 import type { AgentUpgradeRejection } from "./agentUpgrade";
 import type { InPlaceRestoreRejection } from "./restore";
 import type { ChecksumResponse, DataVerificationReport } from "../../api/wire/verification";
-import type { VerificationRejection } from "../verify/job";
+import type { VerificationRejection } from "../diagnostics/verify/job";
 
 /** A response, or a validation error. */
 type TransferResult = SwitchoverResponse | string;

@@ -7,7 +7,7 @@ import { mkdir, readFile } from "node:fs/promises";
 import * as path from "node:path";
 import { formatGtidSet, parseGtidSet, unionGtidSets, type GtidText } from "../../api/mysql/gtid";
 import { CLUSTER_INTENT_SCHEMA, type ClusterIntent } from "../../api/wire/intent";
-import { replaceFileAtomically } from "../../lib/replaceFile";
+import { replaceFileAtomically } from "../../utils/replaceFile";
 import { parseWireMessage, parseWireMessageJson } from "../../api/wire/schema";
 
 export type IntentUpdateResult =
@@ -102,7 +102,7 @@ function mergeMonotonicFields(
   const published = mergeGtidSets(current.published, latest);
   return {
     ...(published !== undefined && { published }),
-    // `begins` is needed until the agent has recorded it in the data (agent/site), which the controller may
+    // `begins` is needed until the agent has recorded it in the data (agent/replicaCluster), which the controller may
     // wrongly assume to have happened.
     ...(site && { site: { ...site, ...(current.site?.begins === true && { begins: true }) } }),
   };

@@ -14,8 +14,8 @@ import {
   SAMPLE_NOW_MS,
 } from "../../test/samples/raft";
 import { createFakeRaftTopology } from "../../test/samples/topology";
-import { silentLog } from "../log";
-import type { RaftEvent, RaftState } from "../raft/types";
+import { silentLog } from "../runtime/log";
+import type { RaftEvent, RaftState } from "../raft/core/types";
 import { createQuorumRecoveryHandler, type QuorumRecoveryHandler } from "./recovery";
 
 describe("recovery from quorum loss", () => {

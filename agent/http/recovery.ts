@@ -6,7 +6,7 @@
  */
 import { randomBytes, randomUUID, timingSafeEqual } from "node:crypto";
 import { appendFile } from "node:fs/promises";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { getInstanceName } from "../../api/kinds/names";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import {
@@ -19,8 +19,8 @@ import {
 import { parseWireMessage } from "../../api/wire/schema";
 import { computeElectionQuorum } from "../../api/plan/quorum";
 import { parseGtidSet, containsGtidSet } from "../../api/mysql/gtid";
-import { type AgentLogger } from "../log";
-import { sleep } from "../sleep";
+import { type AgentLogger } from "../runtime/log";
+import { sleep } from "../runtime/sleep";
 import type { LeadershipEpoch, MemberSummary, MemberId } from "../topology/member";
 import type { ReplicationTopology } from "../topology/topology";
 

@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { silentLog } from "../log";
-import { createDurableRaftState, createInitialRaftState } from "../raft/state";
-import type { RaftEvent, RaftState } from "../raft/types";
-import { getDataSwapReadiness } from "../raftTopology/swapReadiness";
+import { silentLog } from "../runtime/log";
+import { createDurableRaftState, createInitialRaftState } from "../raft/core/state";
+import type { RaftEvent, RaftState } from "../raft/core/types";
+import { getDataSwapReadiness } from "../raft/loop/swapReadiness";
 import { createFakeRaftTopology } from "../../test/samples/topology";
 import {
   createInPlaceRestoreHandler,

@@ -9,21 +9,21 @@ import {
   type RestoreSwapRequest,
 } from "../../api/wire/restore";
 import { parseWireMessage } from "../../api/wire/schema";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { getInstanceName } from "../../api/kinds/names";
-import type { AgentLogger } from "../log";
+import type { AgentLogger } from "../runtime/log";
 import type { DataSwapReadiness, ReplicationTopology } from "../topology/topology";
 import {
   deletePreservedAccounts,
   preserveLocalServerAccounts,
   type LocalMysqldPaths,
-} from "../mysqld/preservedAccounts";
+} from "../mysqld/credentials/preservedAccounts";
 import {
   deleteInactiveRestoreData,
   isDataSwapPending,
   requestDataSwap,
   type RestorePaths,
-} from "../dataSwap/swap";
+} from "../member/dataSwap/swap";
 
 export interface InPlaceRestoreDependencies {
   readonly topology: Pick<ReplicationTopology, "member" | "getSwapReadiness" | "close">;

@@ -3,7 +3,7 @@ import { getInstanceName } from "../../api/kinds/names";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { AGENT_SAFETY_LEVEL } from "../../api/wire/safetyFixes";
-import { describeCloneProgress } from "../mysqld/cloneProgress";
+import { describeCloneProgress } from "../mysqld/storage/cloneProgress";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { MemberHistory } from "../topology/history";
 import { isElectedLeader, type MemberSummary, type TopologyStatusReport } from "../topology/member";

@@ -3,7 +3,7 @@
  * limited, because there may always be another long transaction.
  */
 import type { SwitchoverRequest, SwitchoverResponse } from "../../api/wire/transfer";
-import type { LongTransactionSummary } from "../mysqld/longTransactions";
+import type { LongTransactionSummary } from "../mysqld/clients/longTransactions";
 
 export interface SwitchoverCheckDependencies {
   /** Returns the work that a switchover would interrupt, or undefined if nothing is worth waiting for. */

@@ -2,9 +2,9 @@
  * Runs EXPLAIN on an untrusted statement. MySQL may call functions while planning, so it runs with the
  * application's privileges, with multiple statements disabled, and in a transaction that is never committed.
  */
-import { getErrorMessage } from "../../lib/errorMessage";
-import { withTimeout } from "../timeout";
-import { connectToMysqld } from "./connect";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { withTimeout } from "../runtime/timeout";
+import { connectToMysqld } from "./connections/connect";
 import type { ManagedMysqldOptions } from "./options";
 
 const TIMEOUT_MS = 5_000;

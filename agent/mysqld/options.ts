@@ -2,7 +2,7 @@
  * The configuration and dependencies for managing one mysqld. Nothing is read from the environment, because
  * tests run several instances in one process.
  */
-import { SHARED_POLL_INTERVAL_MS } from "../pollTimer";
+import { SHARED_POLL_INTERVAL_MS } from "../runtime/pollTimer";
 import type { GtidText } from "../../api/mysql/gtid";
 import type { BinlogSizeLimit } from "../../api/wire/intent";
 import type { MemberId } from "../topology/member";
@@ -65,7 +65,7 @@ export type PrimaryServiceState =
   /** `since` is when this member saw it change, in monotonic milliseconds, or -Infinity. */
   | { readonly routes: "elsewhere"; readonly since: number };
 
-/** Implemented by agent/publish/primaryService.ts. */
+/** Implemented by agent/routing/publish/primaryService.ts. */
 export interface PrimaryServicePort {
   state(): PrimaryServiceState;
   /** Writers no longer arrive here, so a later agent in this pod need not expect them. */
@@ -173,7 +173,7 @@ export interface MysqldLimits {
   readonly declaredMs: number;
   /**
    * The longest time for which the nodes' proxies may still route clients to a member that has left the
-   * primary Service. It stays offline for that long (agent/mysqld/lateWriters.ts).
+   * primary Service. It stays offline for that long (agent/mysqld/clients/lateWriters.ts).
    */
   readonly lateMs: number;
   /**

@@ -5,20 +5,20 @@
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CORRUPTION_QUERY_TIMEOUT_MS, CorruptionMonitor } from "./corruption";
-import { LateWriterGate } from "./lateWriters";
+import { CORRUPTION_QUERY_TIMEOUT_MS, CorruptionMonitor } from "./storage/corruption";
+import { LateWriterGate } from "./clients/lateWriters";
 import type { CurrentHost } from "../store/record";
 import type { MemberId } from "../topology/member";
 import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
-import { AuditExcludedLogins } from "./auditExclusions";
-import type { CloneProgress } from "./cloneProgress";
-import { renderMyCnf, getMysqldTmpdir } from "./config";
-import { filterUserMyCnf } from "./filterUserConfig";
+import { AuditExcludedLogins } from "./clients/auditExclusions";
+import type { CloneProgress } from "./storage/cloneProgress";
+import { renderMyCnf, getMysqldTmpdir } from "./config/config";
+import { filterUserMyCnf } from "./config/filterUserConfig";
 import type { MemberStatus, TablespaceEncryption } from "../../api/wire/memberStatus";
-import { SwitchoverLoginHold } from "./heldLogins";
-import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./ownConnections";
-import { OomKillDetector } from "./oomKills";
-import { MysqlConnectionKiller } from "./kills";
+import { SwitchoverLoginHold } from "./clients/heldLogins";
+import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./connections/ownConnections";
+import { OomKillDetector } from "./lifecycle/oomKills";
+import { MysqlConnectionKiller } from "./connections/kills";
 import { KeyringManager } from "../../lib/keyring/manager";
 import { buildEncryptionOptions } from "../../lib/keyring/options";
 import {
@@ -27,13 +27,13 @@ import {
   type ManagedMysqldOptions,
   type ReplicaGtidSets,
 } from "./options";
-import type { ReservedNameInSecret } from "./secretNames";
+import type { ReservedNameInSecret } from "./credentials/secretNames";
 import type { DemotionNotice, SourceClusterIntent, WriterHistoryRow } from "../../api/wire/site";
-import { queryReplicationPort } from "./replicationPort";
-import { MysqlSession, type SqlRow } from "./session";
-import { parseProcesslistRow, type ProcesslistRow } from "./processlist";
+import { queryReplicationPort } from "./connections/replicationPort";
+import { MysqlSession, type SqlRow } from "./connections/session";
+import { parseProcesslistRow, type ProcesslistRow } from "./clients/processlist";
 import { getReplicationAccount } from "./sql";
-import { SupervisorClient } from "./supervisorClient";
+import { SupervisorClient } from "./lifecycle/supervisorClient";
 
 /** The session that kills other connections. */
 const CONTROL = "control";
@@ -107,7 +107,7 @@ export class MysqldServer {
   isReadOnly = false;
   /** The value of `isReadOnly` when this member last opened as primary. */
   openedReadOnly = false;
-  /** This cluster's id, followed by the ids that it had before recoveries (agent/site). */
+  /** This cluster's id, followed by the ids that it had before recoveries (agent/replicaCluster). */
   clusterIds: readonly string[] = [];
   /** The remote cluster that this one replicates from, if any. */
   followedSite: SourceClusterIntent | undefined;
@@ -414,7 +414,7 @@ export function parseReplicaGtidSets([status = [], set]: readonly (readonly SqlR
   return { retrieved, executed: stripGtidWhitespace(set?.[0]?.["executed"]) };
 }
 
-/** Members replicate over the default channel. A primary may have a second channel (agent/site). */
+/** Members replicate over the default channel. A primary may have a second channel (agent/replicaCluster). */
 export const findDefaultChannel = (status: readonly SqlRow[]): SqlRow | undefined =>
   status.find((row) => (row["Channel_Name"] ?? "") === "");
 

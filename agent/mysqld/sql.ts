@@ -12,12 +12,12 @@ import {
   AGENT_ACCOUNT_POLICIES,
   SECRET_ACCOUNT_POLICIES,
   type PolicyExemptAccounts,
-} from "./accountPolicies";
+} from "./credentials/accountPolicies";
 import type { MysqlCredentials, AccountSecrets } from "./options";
 import { hashMysqlPassword } from "../../api/mysql/passwordHash";
-import type { SavedEventState, ScheduledEvent } from "./scheduledEvents";
-import type { DynamicOptionValues } from "./resetOptions";
-import { APPLIER_OPTIONS, SEMI_SYNC_TIMEOUT } from "./config";
+import type { SavedEventState, ScheduledEvent } from "./clients/scheduledEvents";
+import type { DynamicOptionValues } from "./config/resetOptions";
+import { APPLIER_OPTIONS, SEMI_SYNC_TIMEOUT } from "./config/config";
 
 /** This account can reach every member over TLS and bypasses `offline_mode` (protocol.md, Promotion). */
 export function getReplicationAccount({ system, replication }: AccountSecrets): MysqlCredentials {

@@ -5,8 +5,8 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import * as path from "node:path";
-import { getErrorMessage } from "../../lib/errorMessage";
-import type { AgentLogger } from "../log";
+import { getErrorMessage } from "../../utils/errorMessage";
+import type { AgentLogger } from "../runtime/log";
 
 export interface AgentCertificates {
   readonly cert: Buffer;

@@ -3,7 +3,7 @@
  * too.
  */
 import * as https from "node:https";
-import { createHttpsClient, type HttpsClient } from "../httpsClient";
+import { createHttpsClient, type HttpsClient } from "../runtime/httpsClient";
 import type { CertificateSource } from "./certificates";
 import { checkPeerIdentity } from "./identity";
 

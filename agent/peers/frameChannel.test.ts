@@ -8,7 +8,7 @@ import { createTestCa, writeCertificates } from "../../test/kit/certificates";
 import { sleep } from "../../test/kit/waits";
 import { createAgentApiApp, type AgentApi } from "../http/apps";
 import { createAgentIdentityCheck, listenWithMutualTls } from "../http/servers";
-import { silentLog } from "../log";
+import { silentLog } from "../runtime/log";
 import type { PeerMessageSender } from "../topology/topology";
 import { createAddressCache, createPeerNetwork, watchCertificates, type CertificateSource } from ".";
 import { serialisePeerFrame, MAX_PEER_MESSAGE_BYTES, readPeerFrames, type PeerFrame } from "./frames";

@@ -4,7 +4,7 @@
  * reply take two packets.
  */
 import type { Duplex } from "node:stream";
-import { createRequestTimeoutError } from "../../lib/httpRequest";
+import { createRequestTimeoutError } from "../../utils/httpRequest";
 import { readPeerFrames, type PeerFrame } from "./frames";
 
 /** The value of the `Upgrade` header in the GET request that opens a channel. */

@@ -1,7 +1,7 @@
 /** The format of a frame channel (frameChannel.ts) in both directions: one line of JSON per frame. */
 import type { Duplex } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
-import { isJsonObject } from "../../lib/isJsonObject";
+import { isJsonObject } from "../../utils/isJsonObject";
 import { createLineSplitter } from "../supervisor/protocol";
 
 /**

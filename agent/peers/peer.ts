@@ -4,11 +4,11 @@
  * not wait behind a lost packet.
  */
 import type { Socket } from "node:net";
-import { getErrorMessage } from "../../lib/errorMessage";
-import type { HttpsResponse } from "../../lib/httpRequest";
-import type { HttpsClient, HttpsRequestOptions } from "../httpsClient";
-import type { AgentLogger } from "../log";
-import { withTimeout } from "../timeout";
+import { getErrorMessage } from "../../utils/errorMessage";
+import type { HttpsResponse } from "../../utils/httpRequest";
+import type { HttpsClient, HttpsRequestOptions } from "../runtime/httpsClient";
+import type { AgentLogger } from "../runtime/log";
+import { withTimeout } from "../runtime/timeout";
 import type { PeerMessageSender, PeerMessageRejection } from "../topology/topology";
 import type { PeerAddressCache } from "./addressCache";
 import type { CertificateSource } from "./certificates";

@@ -6,11 +6,11 @@ import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../../test/kit/certificates";
 import { createAgentApiApp, type AgentApi } from "../http/apps";
 import { createAgentIdentityCheck, listenWithMutualTls, type HttpListener } from "../http/servers";
-import { silentLog } from "../log";
-import type { RaftMessage } from "../raft/types";
+import { silentLog } from "../runtime/log";
+import type { RaftMessage } from "../raft/core/types";
 import { createAddressCache, parseDnsSearchList, resolveInSearchOrder } from "./addressCache";
 import { createPeerNetwork, watchCertificates, type CertificateSource, type PeerNetwork } from ".";
-import { parseRaftMessage } from "../raftTopology/messages";
+import { parseRaftMessage } from "../raft/loop/messages";
 import { createSendQueue } from "./sendQueue";
 
 /** The host of every instance. */

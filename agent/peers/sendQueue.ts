@@ -2,7 +2,7 @@
  * Limits the messages in flight to one peer. If the network drops packets, every message hangs until it times
  * out, and without a limit they would pile up and arrive stale. Only a few are therefore in flight, only the
  * newest heartbeat is queued, and a full queue drops its oldest message. Messages may be lost
- * (agent/raft/types.ts, rule 5).
+ * (agent/raft/core/types.ts, rule 5).
  */
 export interface QueuedMessage {
   /**

@@ -4,7 +4,7 @@
  * space.
  */
 import { open, statfs } from "node:fs/promises";
-import { sleep } from "../sleep";
+import { sleep } from "../runtime/sleep";
 
 /**
  * This is shorter than the time after which the agent's API considers the disk hung. After it, the agent

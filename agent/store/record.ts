@@ -4,11 +4,11 @@
  * An invalid file is never treated as empty. A member that forgets its vote or term could vote twice (I3,
  * I4), so the agent refuses to start and reports why.
  */
-import { buildSoleMemberState } from "../raft/quorumLoss";
-import { NO_UNACKNOWLEDGED_TAIL } from "../raft/startWithTail";
-import { createDurableRaftState } from "../raft/state";
+import { buildSoleMemberState } from "../raft/core/quorumLoss";
+import { NO_UNACKNOWLEDGED_TAIL } from "../raft/core/startWithTail";
+import { createDurableRaftState } from "../raft/core/state";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import type { RaftConfiguration, DurableRaftState, RemovedVoter } from "../raft/types";
+import type { RaftConfiguration, DurableRaftState, RemovedVoter } from "../raft/core/types";
 
 /** Determines whether the data can be trusted after a power loss (protocol.md, Power loss). */
 export interface HostBootRecord {

@@ -2,7 +2,7 @@ import { mkdtemp, open, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import type { DurableRaftState } from "../raft/types";
+import type { DurableRaftState } from "../raft/core/types";
 import {
   formatAgentStateRecord,
   createAgentStateRecord,

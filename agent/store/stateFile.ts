@@ -8,7 +8,7 @@
  */
 import { constants } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
-import { replaceFileAtomically } from "../../lib/replaceFile";
+import { replaceFileAtomically } from "../../utils/replaceFile";
 import { readFreeDiskBytes as freeOnDisk } from "./diskFull";
 import { DISK_SECTOR_BYTES } from "./record";
 

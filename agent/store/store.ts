@@ -8,8 +8,8 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { POD_PATHS } from "../../api/wire/paths";
-import { replaceFileAtomically } from "../../lib/replaceFile";
-import type { DurableRaftState } from "../raft/types";
+import { replaceFileAtomically } from "../../utils/replaceFile";
+import type { DurableRaftState } from "../raft/core/types";
 import { retryWhileDiskFull } from "./diskFull";
 import {
   mustVolumeHaveData,

@@ -36,7 +36,7 @@ export interface TopologyMetricsRecorder {
   verb(name: string, result: "ok" | "failed", seconds: number): void;
 }
 
-/** Moves clients away before planned work. agent/drain/ implements and documents it. No method rejects. */
+/** Moves clients away before planned work. agent/routing/drain/ implements and documents it. No method rejects. */
 export interface TopologyClientDrain {
   readonly replica: { beforeStop(): Promise<void> };
   readonly switchover: {

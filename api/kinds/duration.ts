@@ -1,6 +1,6 @@
 /** A duration is one or more integers, each followed by ms, s, m, h or d: 10s, 1h30m, 5 m. */
 
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 

@@ -125,7 +125,7 @@ export const ANNOTATION = {
   writerEpoch: "porpoise.dev/writer-epoch",
   /**
    * On a StatefulSet: the CPU and memory for an in-place resize of its current pod
-   * (capabilities/core/cluster/podResize.ts).
+   * (capabilities/core/cluster/pods/podResize.ts).
    */
   resize: "porpoise.dev/resize",
   /** On a StatefulSet that keeps its pod template until the new one has passed the preflight checks. */

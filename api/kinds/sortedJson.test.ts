@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { signManifest } from "../../workloads/backup/catalog/encryption";
+import { signManifest } from "../../workloads/repository/catalog/encryption";
 import type { BackupManifest } from "../wire/backups";
 import { buildStagingDatabaseName } from "../wire/stagingDatabases";
 import { computeServerId } from "../mysql/serverId";

@@ -53,7 +53,7 @@ const MIN_PACKET_SIZE: EnforcedOption = {
 /**
  * When mysqld starts with ON, crash recovery stops at redo that was written with OFF, which loses commits and
  * whole tables (measured on 9.7.4). A server that last started with OFF must therefore start with OFF again
- * (agent/mysqld/redoChecksums.ts).
+ * (agent/mysqld/config/redoChecksums.ts).
  */
 const REDO_CHECKSUMS: EnforcedOption = { value: "ON", why: "a crash could lose commits", byAgents: true };
 

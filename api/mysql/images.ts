@@ -96,7 +96,7 @@ export function readInstallationImages(environment: Environment): InstallationIm
 
 /**
  * Returns the MySQL image repository that a cluster keeps using if none is configured
- * (capabilities/core/run/pinnedRepository.ts).
+ * (capabilities/core/loop/pinnedRepository.ts).
  */
 export const readPinnedMysqlRepository = ({
   metadata,

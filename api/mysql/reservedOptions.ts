@@ -69,7 +69,7 @@ interface ReservedOption {
 }
 
 /**
- * The other options in the agent's part of my.cnf (agent/mysqld/config.ts). test/reservedOptions.test.ts compares
+ * The other options in the agent's part of my.cnf (agent/mysqld/config/config.ts). test/unit/components/reservedOptions.test.ts compares
  * the two lists.
  */
 const EXPLAINED: readonly ReservedOption[] = [

@@ -1,4 +1,4 @@
-import { hashFnv1a } from "../../lib/fnv1a";
+import { hashFnv1a } from "../../utils/fnv1a";
 import { INSTANCES_GROUP, type DeclaredMember } from "../kinds/members";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
 

@@ -1,7 +1,7 @@
 /** Compares two specs field by field. Equivalent quantities, such as 1024Mi and 1Gi, are equal. */
 import { canonicaliseQuantity } from "../kinds/quantity";
 import { toCanonicalJson } from "../kinds/sortedJson";
-import { isJsonObject } from "../../lib/isJsonObject";
+import { isJsonObject } from "../../utils/isJsonObject";
 
 export interface FieldChange {
   /** Dotted path relative to the spec, for example "config.max_connections". */

@@ -166,7 +166,7 @@ export function selectDynamicOptions(options: MyCnfOptions): Record<string, stri
 
 /**
  * Returns the static options that were changed or removed since mysqld started. The agents reset removed
- * dynamic options to their defaults online (agent/mysqld/resetOptions.ts).
+ * dynamic options to their defaults online (agent/mysqld/config/resetOptions.ts).
  */
 export function listOptionsNeedingRestart(started: MyCnfOptions, desired: MyCnfOptions): string[] {
   const names = new Set([...Object.keys(started), ...Object.keys(desired)]);

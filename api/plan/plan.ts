@@ -1,7 +1,7 @@
 /**
  * Computes the ordered steps that take a cluster from its observed state to its desired state. On every
  * reconcile, the controller plans from what it observes and executes the next step. Admission plans from the
- * previous spec and prints the result. test/plan checks that the two agree.
+ * previous spec and prints the result. test/unit/plan checks that the two agree.
  */
 import { listChangedFields, type FieldChange } from "./diff";
 import { usesReplicationPort } from "./effectiveOptions";

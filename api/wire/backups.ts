@@ -1,6 +1,6 @@
 /**
  * The configuration, results and stored formats of backup and restore Jobs. This is the contract between
- * `capabilities/backup`, `workloads/backup/` and the agent of a restored cluster.
+ * `capabilities/backup`, `workloads/` and the agent of a restored cluster.
  */
 import type { GtidText } from "../mysql/gtid";
 import type { CommitStamp } from "./timeline";

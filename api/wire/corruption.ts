@@ -1,4 +1,4 @@
-/** The corruption that InnoDB has reported in a member's data (agent/mysqld/corruption.ts). */
+/** The corruption that InnoDB has reported in a member's data (agent/mysqld/storage/corruption.ts). */
 import { listSchema, objectSchema, stringSchema, type InferMessage } from "./schema";
 
 export const CORRUPTION_SCHEMA = objectSchema({

@@ -5,7 +5,7 @@
  * connect to port 3306), and it does not publish a second address family.
  * - Neither release has /v1/passwords.
  *
- * test/releasedMessages.test.ts contains their messages and validators. Pure.
+ * test/unit/released/messages.test.ts contains their messages and validators. Pure.
  */
 import type { MemberStatus, DynamicOptionsStatus } from "./memberStatus";
 import type { InPlaceRestoreResponse } from "./restore";

@@ -85,7 +85,7 @@ export type BinlogSizeLimit = InferMessage<typeof BINLOG_SIZE_LIMIT>;
 
 const TIMING = objectSchema({
   heartbeatMs: countSchema,
-  /** Upper part of the election timeout's range; see agent/raft/timing.ts. */
+  /** Upper part of the election timeout's range; see agent/raft/core/timing.ts. */
   electionTimeoutMs: countSchema,
 });
 export type RaftTimingSettings = InferMessage<typeof TIMING>;

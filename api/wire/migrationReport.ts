@@ -2,7 +2,7 @@
  * The result of a migration's preflight check. The Job writes it to its log, because a termination message
  * holds only 4 KiB, and `kubectl porpoise preflight` reads it from there.
  */
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import {
   listSchema,
   mapSchema,

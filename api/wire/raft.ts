@@ -1,5 +1,5 @@
 /**
- * POST /v1/raft: the messages between members, which are one-way and may be lost (agent/raft/types.ts, 5).
+ * POST /v1/raft: the messages between members, which are one-way and may be lost (agent/raft/core/types.ts, 5).
  * Mutual TLS authenticates the sender. The schemas validate the content, because a malformed message could
  * fail an assertion in the core.
  */
@@ -84,7 +84,7 @@ const HEALTH = objectSchema({
 });
 export type FollowerHealth = InferMessage<typeof HEALTH>;
 
-/** Before a switchover, these voters must start replicating from the target (agent/raft/prepareSwitchover.ts). */
+/** Before a switchover, these voters must start replicating from the target (agent/raft/core/prepareSwitchover.ts). */
 const SWITCHOVER_PREPARATION = objectSchema({
   to: memberId,
   members,
@@ -142,7 +142,7 @@ export const RAFT_MESSAGE_SCHEMAS = {
      * while the member with that configuration lacks the GTID set.
      */
     config: maybe(CONFIGURATION),
-    /** The voter cannot help to elect a new leader soon (agent/raft/startWithTail.ts). */
+    /** The voter cannot help to elect a new leader soon (agent/raft/core/startWithTail.ts). */
     cannotElect: maybe(booleanSchema),
   }),
   voteReply: objectSchema({
@@ -188,16 +188,16 @@ export const RAFT_MESSAGE_SCHEMAS = {
      * of CPU while the cluster is being scaled.
      */
     needed: booleanSchema,
-    /** The voters with data that must not acknowledge this leader's commits (agent/raft/zones.ts). */
+    /** The voters with data that must not acknowledge this leader's commits (agent/raft/core/zones.ts). */
     silent: maybe(members),
     /** A recent GTID set of the leader. A member that has executed it has caught up. */
     held: maybe(stringSchema),
     turn: maybe(SWITCHOVER_PREPARATION),
-    /** The leader suspends mysqld if its lease expires, so it is worth waiting for (agent/raft/leaderStall.ts). */
+    /** The leader suspends mysqld if its lease expires, so it is worth waiting for (agent/raft/core/leaderStall.ts). */
     canSuspend: maybe(booleanSchema),
     /** The leader's lease has expired, so a newer leader may exist. */
     isSuspended: maybe(booleanSchema),
-    /** The leader's data is corrupt, so it is a donor only as a last resort (agent/raft/corruption.ts). */
+    /** The leader's data is corrupt, so it is a donor only as a last resort (agent/raft/core/corruption.ts). */
     isCorrupt: maybe(booleanSchema),
   }),
 
@@ -235,9 +235,9 @@ export const RAFT_MESSAGE_SCHEMAS = {
     canVote: booleanSchema,
     /** Used for the replicas' EndpointSlice, never for safety. */
     health: HEALTH,
-    /** The follower has executed the elected set and could take over (agent/raft/laggingLeader.ts). */
+    /** The follower has executed the elected set and could take over (agent/raft/core/laggingLeader.ts). */
     canOpen: maybe(booleanSchema),
-    /** The follower's data is corrupt (agent/raft/corruption.ts). */
+    /** The follower's data is corrupt (agent/raft/core/corruption.ts). */
     isCorrupt: maybe(booleanSchema),
   }),
 

@@ -24,7 +24,7 @@ import {
   type PicklistOptions,
 } from "valibot";
 import { isGtidSetText, type GtidText } from "../mysql/gtid";
-import { isJsonObject } from "../../lib/isJsonObject";
+import { isJsonObject } from "../../utils/isJsonObject";
 
 export { literal, optional as maybe, variant, type GenericSchema } from "valibot";
 

@@ -3,7 +3,7 @@
  * does not match these names. Pure.
  */
 
-import { hashFnv1a } from "../../lib/fnv1a";
+import { hashFnv1a } from "../../utils/fnv1a";
 
 /** `restored` is not in use yet. `former` is the database that it replaced. */
 export type StagingDatabaseRole = "restored" | "former";

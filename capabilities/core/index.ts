@@ -6,7 +6,7 @@ import {
 } from "../../lib/kube/watchEvents";
 import { clusterAdmission } from "../../webhooks/mysqlcluster/admission";
 import type { CapabilityDefinition } from "../capability";
-import { createBundleMaintenance } from "./installation/backgroundTasks";
+import { createBundleMaintenance } from "./startup/backgroundTasks";
 import { watchOwned } from "../watching";
 
 export const coreCapability: CapabilityDefinition = {

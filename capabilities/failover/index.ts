@@ -4,7 +4,7 @@ import { preferredPrimaryReconciler } from "./preferredPrimary/reconciler";
 import { replicaClusterReconciler, replicationLinkReconciler } from "./sites/reconciler";
 import { watchOwned } from "../watching";
 
-/** Elections run in the pods (agent/raft), so a failover does not depend on the controller. */
+/** Elections run in the pods (agent/raft/core), so a failover does not depend on the controller. */
 export const failoverCapability: CapabilityDefinition = {
   name: "failover",
   description: "Tracks the members, the preferred primary and replication between clusters",

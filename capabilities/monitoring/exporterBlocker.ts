@@ -4,7 +4,7 @@
  */
 import type { V1ContainerStatus } from "@kubernetes/client-node";
 import type { Pod } from "../../lib/kube/objects";
-import { findPodProblem } from "../core/cluster/podProblem";
+import { findPodProblem } from "../core/cluster/pods/podProblem";
 import type { Deployment } from "./deployment";
 
 /** Fewer restarts may have a transient cause, such as a newly created login. */

@@ -4,11 +4,11 @@ import { LABEL } from "../../api/kinds/labels";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
 import type { ForeignObject } from "../../lib/kube/foreign";
 import type { KubeObject, Pod, KubeObjectRef, Secret } from "../../lib/kube/objects";
-import { hasExternalCertificate } from "../core/cluster/clientCaBundle";
+import { hasExternalCertificate } from "../core/cluster/secrets/clientCaBundle";
 import { isStopRequested } from "../core/cluster/cluster";
-import type { ReconcileContext } from "../core/run/context";
-import { appendNameConflicts, type ObservedClusterState } from "../core/run/observed";
-import { readOwnedObject, deleteOwnedObject } from "../core/run/ownedObject";
+import type { ReconcileContext } from "../core/reconciler/context";
+import { appendNameConflicts, type ObservedClusterState } from "../core/reconciler/observed";
+import { readOwnedObject, deleteOwnedObject } from "../core/reconciler/ownedObject";
 import { buildMonitoringAccounts, getMonitoringSecretName } from "./account";
 import { buildDashboardConfigMap } from "./dashboard";
 import { EXPORTER_COMPONENT, buildExporterDeployment, type Deployment } from "./deployment";
@@ -16,7 +16,7 @@ import type { MonitoringSpec } from "./exporter";
 import { findExporterBlocker } from "./exporterBlocker";
 import { PROMETHEUS_API_VERSION, buildPodMonitor, buildPrometheusRule } from "./prometheus";
 import type { UnwatchedObjectApplier } from "./unwatchedObjects";
-import { mayOwnObject } from "../core/run/cacheHints";
+import { mayOwnObject } from "../core/reconciler/cacheHints";
 
 const deploymentRef = (clusterName: string) => ({
   apiVersion: "apps/v1",

@@ -5,8 +5,8 @@
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/permissions";
-import type { Reconciler } from "../core/run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../core/run/requeueDelays";
+import type { Reconciler } from "../core/reconciler/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../core/reconciler/requeueDelays";
 import { PROMETHEUS_API_VERSION } from "./prometheus";
 import { reconcileMonitoring } from "./reconcile";
 import { UnwatchedObjectApplier } from "./unwatchedObjects";

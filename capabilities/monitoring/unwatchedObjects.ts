@@ -7,7 +7,7 @@ import { ObjectApplyError } from "../../lib/kube/apply";
 import { isUnknownKindError } from "../../lib/kube/errors";
 import { deleteIfOwnedByCluster, type ForeignObject } from "../../lib/kube/foreign";
 import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "../../lib/kube/objects";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 
 /** Manual changes are reverted, and newly installed kinds are detected, after at most this long. */
 const REAPPLY_INTERVAL_MS = 600_000;

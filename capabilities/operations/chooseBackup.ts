@@ -12,7 +12,7 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
 import { listCurrentBackups } from "../../api/plan/recoverableBackups";
 import type { KubeObject } from "../../lib/kube/objects";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 
 export type RebuildBackupChoice = { readonly name: string } | { readonly refused: string };
 

@@ -1,10 +1,10 @@
 /**
  * Promotion of a cluster that replicates from an external server. The user makes that server read-only. The
- * primary detects this, applies the remaining transactions and opens for writes (agent/site/cutover.ts). A
+ * primary detects this, applies the remaining transactions and opens for writes (agent/replicaCluster/cutover.ts). A
  * forced promotion does not wait, provided that the external server is not seen to be writable.
  */
 import { getOperationTimeout } from "../../api/kinds/mysqloperation";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { formatExternalSourceName } from "../../api/kinds/externalSource";
 import { resourceNames } from "../../api/kinds/names";
 import { describeReadOnlyBypassers } from "../../api/wire/externalServer";
@@ -14,10 +14,10 @@ import {
   type WriterRoleResponse,
   type WriterRoleRequest,
 } from "../../api/wire/site";
-import { formatCount } from "../../lib/formatCount";
-import type { ReconcileContext } from "../core/run/context";
+import { formatCount } from "../../utils/formatCount";
+import type { ReconcileContext } from "../core/reconciler/context";
 import { SOURCE_WATCH_HOURS, startSourceWatch } from "../backup/jobs/sourceWatch";
-import { buildClusterRef, createOwnPrimaryClient } from "../core/run/siteClients";
+import { buildClusterRef, createOwnPrimaryClient } from "../core/lookups/siteClients";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

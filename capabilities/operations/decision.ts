@@ -1,6 +1,6 @@
 /** Defines the interface that each operation type implements, with its inputs and outputs. */
 import type { DefaultedCluster } from "../core/cluster/cluster";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   computeOperationDeadline,
   type OperationOutcome,

@@ -4,7 +4,7 @@
  */
 import { toObjectRef } from "../../lib/kube/objects";
 import { formatTermPhrase } from "../core/cluster/members/leadership";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

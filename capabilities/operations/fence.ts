@@ -7,9 +7,9 @@ import { readFencedInstances, formatFenceAnnotation, type FencesByInstance } fro
 import { ANNOTATION } from "../../api/kinds/labels";
 import { toObjectRef } from "../../lib/kube/objects";
 import { formatRfc3339 } from "../../lib/kube/time";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import type { ObservedInstance } from "../core/cluster/instance";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   buildCancelledOutcome,
   buildFailedOutcome,

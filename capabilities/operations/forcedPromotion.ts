@@ -5,14 +5,18 @@
  */
 import { findAccessDenial, findSwitchoverDenial } from "../../api/kinds/access";
 import { readForcedDemotion, formatForcedDemotion } from "../../api/kinds/deposed";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { replicatesFromArchive, replicatesFromRemoteCluster } from "../../api/kinds/externalSource";
 import { formatForcedTakeover, readForcedTakeover } from "../../api/kinds/siteRole";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { listWritablePrimaries } from "../core/cluster/members/leadership";
-import type { ReconcileContext } from "../core/run/context";
-import { buildClusterRef, createOwnPrimaryClient, parseNamespacedClusterName } from "../core/run/siteClients";
+import type { ReconcileContext } from "../core/reconciler/context";
+import {
+  buildClusterRef,
+  createOwnPrimaryClient,
+  parseNamespacedClusterName,
+} from "../core/lookups/siteClients";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

@@ -8,16 +8,16 @@ import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../
 import { parseRemoteSourceName } from "../../api/kinds/externalSource";
 import type { WriterRoleResponse } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { listWritablePrimaries } from "../core/cluster/members/leadership";
-import { listClusterIds } from "../core/cluster/siteRole";
-import type { ReconcileContext } from "../core/run/context";
+import { listClusterIds } from "../core/cluster/lifecycle/siteRole";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   resolvePeerAgent,
   buildClusterRef,
   createOwnPrimaryClient,
   type NamespacedClusterName,
-} from "../core/run/siteClients";
+} from "../core/lookups/siteClients";
 
 export interface SourceClusterState {
   /** Absent if the source was deleted or is in another Kubernetes cluster. */

@@ -3,7 +3,7 @@ import { toBareOptionName, canonicaliseOptionName } from "../../api/mysql/option
 import { isDynamicOption } from "../../api/plan/effectiveOptions";
 import type { ObservedInstance } from "../core/cluster/instance";
 import { getIntentEpoch, hasOutdatedIntent } from "../core/cluster/intent";
-import { listOptionsNeedingRestart } from "../core/cluster/startupOptions";
+import { listOptionsNeedingRestart } from "../core/cluster/options/startupOptions";
 import { describeReadinessWait, type OperationSituation } from "./decision";
 
 export interface OptionTrialFacts {

@@ -1,7 +1,7 @@
 /** Lets an operation that changed the spec notice that the rolling restart refuses to apply the change. */
-import type { ReconcileContext } from "../core/run/context";
-import { checkReplacement } from "../core/run/preflight/check";
-import { findClusterCondition } from "../core/run/status/facts";
+import type { ReconcileContext } from "../core/reconciler/context";
+import { checkReplacement } from "../core/restarts/preflight/check";
+import { findClusterCondition } from "../core/reconciler/statusFacts";
 import type { OperationSituation } from "./decision";
 
 /** Returns the failure, without a full stop, if it concerns the current spec and has lasted `minAgeMs`. */

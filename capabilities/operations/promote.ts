@@ -6,9 +6,9 @@
 import { formatQualifiedName, findSwitchoverDenial } from "../../api/kinds/access";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../api/kinds/externalSource";
-import type { ReconcileContext } from "../core/run/context";
-import { buildClusterRef, parseNamespacedClusterName } from "../core/run/siteClients";
-import { resolveClusterReference } from "../core/run/sourceCluster";
+import type { ReconcileContext } from "../core/reconciler/context";
+import { buildClusterRef, parseNamespacedClusterName } from "../core/lookups/siteClients";
+import { resolveClusterReference } from "../core/lookups/sourceCluster";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

@@ -12,11 +12,11 @@ import { API_VERSION, resourceNames } from "../../api/kinds/names";
 import { getClusterNamespace } from "../../api/kinds/object";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
 import { AgentTooOldError, getAgentAddress } from "../../lib/agentClient/client";
-import { getErrorMessage } from "../../lib/errorMessage";
-import { formatCount } from "../../lib/formatCount";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { formatCount } from "../../utils/formatCount";
 import type { KubeObject } from "../../lib/kube/objects";
-import type { ReconcileContext } from "../core/run/context";
-import { buildClusterRef, parseNamespacedClusterName } from "../core/run/siteClients";
+import type { ReconcileContext } from "../core/reconciler/context";
+import { buildClusterRef, parseNamespacedClusterName } from "../core/lookups/siteClients";
 import {
   buildCancelledOutcome,
   buildFailedOutcome,

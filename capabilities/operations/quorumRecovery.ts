@@ -4,9 +4,9 @@
  * `acceptDataLoss: true`, and only for the loss that was recorded.
  */
 import type { QuorumRecoveryPlan } from "../../api/wire/recovery";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { getAgentAddress } from "../../lib/agentClient/client";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -19,7 +19,7 @@ import {
 } from "./decision";
 import type { OperationStepState } from "./status";
 import { hasEmptyRaftState } from "../core/cluster/members/votes";
-import { isQuorumHiddenByCertificates } from "../core/run/status/certificateMismatch";
+import { isQuorumHiddenByCertificates } from "../core/status/certificateMismatch";
 
 const ASSESS_LOSS_STEP = "ask what may be lost";
 const RECOVER_STEP = "go on alone";

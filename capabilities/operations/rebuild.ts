@@ -10,10 +10,10 @@
  * deleting a volume, and again before deleting the pod that uses it.
  */
 import { getReplacedInstanceName } from "../../api/kinds/mysqloperation";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { isStopRequested } from "../core/cluster/cluster";
-import { shouldWaitForMember, isMemberPodBlocked } from "../core/run/podBlockers";
-import { planRollingRestart } from "../core/run/restarts";
+import { shouldWaitForMember, isMemberPodBlocked } from "../core/reconciler/podBlockers";
+import { planRollingRestart } from "../core/restarts/restarts";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -34,7 +34,7 @@ import {
   type RebuildSituation,
 } from "./rebuildVolumes";
 import { getErrantGtids, type ObservedInstance } from "../core/cluster/instance";
-import { checkReplacement } from "../core/run/preflight/check";
+import { checkReplacement } from "../core/restarts/preflight/check";
 
 const WIPE_STEP_PREFIX = "empty ";
 const nameWipeStep = (name: string): string => `${WIPE_STEP_PREFIX}${name}`;

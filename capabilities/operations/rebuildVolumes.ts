@@ -5,9 +5,12 @@ import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import type { KubeObject } from "../../lib/kube/objects";
 import { getVolumeFillState, getDataClaimRef } from "../backup/jobs/fillVolume";
 import type { ObservedInstance } from "../core/cluster/instance";
-import { findVolumeReplacementProblem, readStorageEnvironment } from "../core/cluster/volumeProvisioning";
-import type { ReconcileContext } from "../core/run/context";
-import type { ObservedClusterState } from "../core/run/observed";
+import {
+  findVolumeReplacementProblem,
+  readStorageEnvironment,
+} from "../core/cluster/volumes/volumeProvisioning";
+import type { ReconcileContext } from "../core/reconciler/context";
+import type { ObservedClusterState } from "../core/reconciler/observed";
 import { findRebuildBackup, type RebuildBackupChoice } from "./chooseBackup";
 import type { OperationSituation } from "./decision";
 

@@ -5,14 +5,14 @@
  */
 import { formatAdmissionDenial } from "../../api/kinds/problem";
 import { checkCrossNamespaceOperation } from "../../api/mysql/crossNamespacePolicy";
-import { describeMaintenanceWindowWait } from "../core/cluster/maintenanceWindow";
+import { describeMaintenanceWindowWait } from "../core/cluster/lifecycle/maintenanceWindow";
 import { isStopRequested } from "../core/cluster/cluster";
 import type { ObservedInstance } from "../core/cluster/instance";
 import { getRecordStoreFromContext, setRecordOwner, writeRecordStatus } from "../core/records/store";
-import type { ReconcileContext } from "../core/run/context";
-import type { ObservedClusterState } from "../core/run/observed";
-import { describePendingDisruption } from "../core/run/pendingEffects";
-import { describeScalingWait } from "../core/run/status/scaling";
+import type { ReconcileContext } from "../core/reconciler/context";
+import type { ObservedClusterState } from "../core/reconciler/observed";
+import { describePendingDisruption } from "../core/reconciler/pendingEffects";
+import { describeScalingWait } from "../core/status/scaling";
 import {
   buildTimeoutOutcome,
   CANCELLED_BEFORE_START,

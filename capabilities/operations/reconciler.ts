@@ -7,8 +7,12 @@ import { toObjectRef } from "../../lib/kube/objects";
 import { OpenRecordIndex } from "../core/records/openRecords";
 import { getRecordStore, emitRecordEvent } from "../core/records/store";
 import { resyncRecords } from "../core/records/resync";
-import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../core/run/reconciler";
-import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../core/run/requeueDelays";
+import type {
+  Reconciler,
+  SuspendedCluster,
+  SuspendedClusterDependencies,
+} from "../core/reconciler/reconciler";
+import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../core/reconciler/requeueDelays";
 import { buildFailedOutcome } from "./decision";
 import {
   failUnfinishedOperations,

@@ -5,11 +5,11 @@
  * value costs one restart of one replica.
  */
 import { mapFieldsToGitOpsTools } from "../../api/kinds/gitOpsManagers";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { serializeOptionValue, matchOptionSpelling, type SpecConfig } from "../../api/plan/configChange";
 import { isDefinitiveApiRejection } from "../../lib/kube/errors";
 import { toObjectRef } from "../../lib/kube/objects";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

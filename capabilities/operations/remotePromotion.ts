@@ -3,9 +3,9 @@
  * primary requests a switchover, and the source's controller performs it (failover/sites/remoteSite.ts).
  * Neither spec changes.
  */
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { PROMOTION_REQUEST_TTL_MS } from "../../api/wire/site";
-import { createOwnPrimaryClient } from "../core/run/siteClients";
+import { createOwnPrimaryClient } from "../core/lookups/siteClients";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

@@ -3,7 +3,7 @@
  * checks. The pods are recorded by UID, so a pod that is replaced for any reason counts as restarted.
  */
 import { planRollingRestart } from "../../api/plan/rollout";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

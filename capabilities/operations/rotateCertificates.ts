@@ -14,8 +14,8 @@ import {
 } from "./decision";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { resourceNames } from "../../api/kinds/names";
-import type { ReconcileContext } from "../core/run/context";
-import type { ObservedClusterState } from "../core/run/observed";
+import type { ReconcileContext } from "../core/reconciler/context";
+import type { ObservedClusterState } from "../core/reconciler/observed";
 
 interface Facts {
   /** The rotation state of the cluster's CA. Absent if no instance has responded. */

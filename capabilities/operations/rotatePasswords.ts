@@ -9,9 +9,9 @@ import { API_VERSION } from "../../api/kinds/names";
 import { toObjectRef, type KubeObject } from "../../lib/kube/objects";
 import type { KubeClient } from "../../lib/kube/port";
 import { formatRfc3339 } from "../../lib/kube/time";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { createAllowedNamespaceCheck } from "../core/records/store";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

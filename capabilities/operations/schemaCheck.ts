@@ -20,9 +20,9 @@ import { observeJob } from "../backup/jobs/observe";
 import { BACKUP_JOB_PERMISSIONS } from "../backup/jobs/permissions";
 import { ensureFullStop } from "../backup/jobs/progress";
 import type { DefaultedCluster } from "../core/cluster/cluster";
-import type { ReconcileContext } from "../core/run/context";
-import { findImageCatalog, resolveCatalogImage } from "../core/run/imageCatalog";
-import type { UpgradeCheckState } from "../core/run/observed";
+import type { ReconcileContext } from "../core/reconciler/context";
+import { findImageCatalog, resolveCatalogImage } from "../core/lookups/imageCatalog";
+import type { UpgradeCheckState } from "../core/reconciler/observed";
 import {
   buildSchemaCheckInput,
   buildSchemaCheckJob,

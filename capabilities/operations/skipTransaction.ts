@@ -1,13 +1,13 @@
 /**
  * Skips or replaces the transaction at which a migration has stopped. The primary does the work
- * (agent/site/failedTransaction.ts), and the operation's result and event are the record of it.
+ * (agent/replicaCluster/failedTransaction.ts), and the operation's result and event are the record of it.
  */
 import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import type { TransactionSkipReport } from "../../api/wire/site";
 import { AgentTooOldError } from "../../lib/agentClient/client";
-import { getErrorMessage } from "../../lib/errorMessage";
-import { formatCount } from "../../lib/formatCount";
-import { createOwnPrimaryClient } from "../core/run/siteClients";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { formatCount } from "../../utils/formatCount";
+import { createOwnPrimaryClient } from "../core/lookups/siteClients";
 import {
   buildCancelledOutcome,
   buildFailedOutcome,

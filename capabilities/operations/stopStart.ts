@@ -4,7 +4,7 @@
  */
 import { isStopRequested } from "../core/cluster/cluster";
 import { formatTermPhrase } from "../core/cluster/members/leadership";
-import { decideNextStopStep, buildStopRequest } from "../core/cluster/stopOrder";
+import { decideNextStopStep, buildStopRequest } from "../core/cluster/lifecycle/stopOrder";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -18,7 +18,7 @@ import {
 } from "./decision";
 import type { OperationStepState } from "./status";
 import { toObjectRef } from "../../lib/kube/objects";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 
 interface WriteStopped {
   readonly do: "write";

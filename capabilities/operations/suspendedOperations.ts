@@ -2,7 +2,7 @@
  * Handles the operations of a cluster that is not being reconciled because it is paused, invalid, being
  * deleted or missing.
  */
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { writeRecordStatus } from "../core/records/store";
 import {
   buildTimeoutOutcome,

@@ -2,7 +2,7 @@
  * The switchover operation asks the primary once to transfer leadership. It succeeds when a newly elected
  * primary is seen to accept writes.
  */
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { getAgentAddress } from "../../lib/agentClient/client";
 import type { ObservedInstance } from "../core/cluster/instance";
@@ -13,7 +13,7 @@ import {
   getCurrentTermElectionMs,
   buildLeadershipRecord,
 } from "../core/cluster/members/leadership";
-import type { ReconcileContext } from "../core/run/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   getPreOperationValue,
   buildCancelledOutcome,

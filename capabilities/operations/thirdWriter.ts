@@ -7,9 +7,9 @@ import { readForcedDemotion } from "../../api/kinds/deposed";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { readForcedTakeover } from "../../api/kinds/siteRole";
 import type { KubeObject } from "../../lib/kube/objects";
-import { listClusterIds, listClusterMetadata } from "../core/cluster/siteRole";
-import type { ReconcileContext } from "../core/run/context";
-import { resolveClusterReference } from "../core/run/sourceCluster";
+import { listClusterIds, listClusterMetadata } from "../core/cluster/lifecycle/siteRole";
+import type { ReconcileContext } from "../core/reconciler/context";
+import { resolveClusterReference } from "../core/lookups/sourceCluster";
 import type { SourceClusterState } from "./lostSite";
 
 /** Returns the refusal as complete sentences, or undefined if no third cluster is known to be the writer. */

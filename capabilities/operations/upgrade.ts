@@ -3,7 +3,7 @@
  * result. After a failure, a cancellation or a timeout it restores the previous version, but only while the
  * primary's data is known to be unconverted (ADR 46).
  */
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { extractPatchVersion, getMysqlSeriesName } from "../../api/mysql/versions";
 import { listRemovedOptions } from "../../api/plan/removedOptions";
@@ -11,8 +11,8 @@ import { sortInRestartOrder } from "../../api/plan/rollout";
 import { isDefinitiveApiRejection } from "../../lib/kube/errors";
 import { toObjectRef } from "../../lib/kube/objects";
 import { isImageUpgradePending, type ObservedInstance } from "../core/cluster/instance";
-import type { ReconcileContext } from "../core/run/context";
-import { planRollingRestart } from "../core/run/restarts";
+import type { ReconcileContext } from "../core/reconciler/context";
+import { planRollingRestart } from "../core/restarts/restarts";
 import {
   getPreOperationValue,
   buildCancelledOutcome,
@@ -28,7 +28,7 @@ import type { OperationOutcome, OperationStepState } from "./status";
 import { cancelSchemaCheck } from "./schemaCheck";
 import { checkAfterUpgrade, checkBeforeUpgrade } from "./upgradeCheck";
 import { describeUpgradeStartFailure } from "./upgradeFailure";
-import type { UpgradeCheckState } from "../core/run/observed";
+import type { UpgradeCheckState } from "../core/reconciler/observed";
 import { findPreflightFailure } from "./preflightFailure";
 
 const CHECK_STEP = "look for what is gone";

@@ -1,6 +1,6 @@
 /** The check before a major upgrade, for the upgrade operation and for a direct edit of spec.version. */
 import { getAgentAddress, AgentTooOldError } from "../../lib/agentClient/client";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { toBareOptionName } from "../../api/mysql/options";
 import { getMysqlSeriesName } from "../../api/mysql/versions";
@@ -8,11 +8,11 @@ import { collectRequestedOptions } from "../../api/plan/effectiveOptions";
 import type { UpgradeFinding } from "../../api/wire/upgradeCheck";
 import { toObjectRef } from "../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../core/cluster/cluster";
-import type { Reconciler } from "../core/run/reconciler";
-import type { ReconcileContext } from "../core/run/context";
-import type { ObservedClusterState, UpgradeCheckState } from "../core/run/observed";
-import { REQUEUE_BLOCKED_MS } from "../core/run/requeueDelays";
-import { trueCondition, findClusterCondition, stalledCondition } from "../core/run/status/facts";
+import type { Reconciler } from "../core/reconciler/reconciler";
+import type { ReconcileContext } from "../core/reconciler/context";
+import type { ObservedClusterState, UpgradeCheckState } from "../core/reconciler/observed";
+import { REQUEUE_BLOCKED_MS } from "../core/reconciler/requeueDelays";
+import { trueCondition, findClusterCondition, stalledCondition } from "../core/reconciler/statusFacts";
 import { runSchemaCheck, SCHEMA_CHECK_PERMISSIONS, type UpgradeRequest } from "./schemaCheck";
 import { SCHEMA_RECHECK_MINUTES } from "./schemaCheckJob";
 

@@ -1,5 +1,5 @@
 /**
- * The verify operation polls the primary's agent, which compares the tables on all instances (agent/verify).
+ * The verify operation polls the primary's agent, which compares the tables on all instances (agent/diagnostics/verify).
  * The comparison continues only while it is polled. After an election, the new primary starts again from the
  * beginning.
  */
@@ -9,10 +9,10 @@ import type {
   DataVerificationRequest,
 } from "../../api/wire/verification";
 import { getAgentAddress, AgentTooOldError } from "../../lib/agentClient/client";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
-import { formatCount } from "../../lib/formatCount";
-import type { ReconcileContext } from "../core/run/context";
+import { formatCount } from "../../utils/formatCount";
+import type { ReconcileContext } from "../core/reconciler/context";
 import {
   buildCancelledOutcome,
   buildFailedOutcome,

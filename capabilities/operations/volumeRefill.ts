@@ -27,9 +27,9 @@ import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../backup/jobs/p
 import { resolveRestoreSource } from "../backup/jobs/restoreSource";
 import { recordKubeEvents } from "../../lib/kube/events";
 import type { KubeObject, KubeObjectRef, StatefulSet } from "../../lib/kube/objects";
-import type { Reconciler } from "../core/run/reconciler";
-import type { ReconcileContext } from "../core/run/context";
-import type { ObservedClusterState } from "../core/run/observed";
+import type { Reconciler } from "../core/reconciler/reconciler";
+import type { ReconcileContext } from "../core/reconciler/context";
+import type { ObservedClusterState } from "../core/reconciler/observed";
 
 /** Only progress is polled. The Job's completion triggers a reconciliation immediately. */
 const PROGRESS_INTERVAL_MS = 10_000;

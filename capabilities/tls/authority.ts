@@ -2,24 +2,24 @@
 import { digestActiveCertificate } from "../../api/plan/activeCertificate";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { CA_COMMON_NAME_PREFIX, resourceNames } from "../../api/kinds/names";
-import { hasExternalCertificate } from "../core/cluster/clientCaBundle";
+import { hasExternalCertificate } from "../core/cluster/secrets/clientCaBundle";
 import {
   MEMBER_CERTIFICATE_BACKDATE_MS,
   CA_VALIDITY_DAYS,
   computeValidityFromDays,
-} from "../core/cluster/certificateRenewal";
+} from "../core/cluster/secrets/certificateRenewal";
 import {
   createCertificateAuthority,
   inspectCertificate,
   type CertificateKeyPair,
-} from "../core/cluster/certificates";
+} from "../core/cluster/secrets/certificates";
 import type { ObservedInstance } from "../core/cluster/instance";
-import { buildSecret, decodeSecretValue } from "../core/cluster/secrets";
+import { buildSecret, decodeSecretValue } from "../core/cluster/secrets/secrets";
 import { findForeignObject } from "../../lib/kube/foreign";
 import type { Secret } from "../../lib/kube/objects";
 import { formatRfc3339 } from "../../lib/kube/time";
-import type { ReconcileContext } from "../core/run/context";
-import type { ObservedClusterState } from "../core/run/observed";
+import type { ReconcileContext } from "../core/reconciler/context";
+import type { ObservedClusterState } from "../core/reconciler/observed";
 import { joinPemCertificates, splitPemCertificates } from "./validateExternalCert";
 import { planCaRotationStep, type CaRotationState, type CaRotationStep } from "./rotation";
 

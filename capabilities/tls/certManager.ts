@@ -3,7 +3,7 @@
  * then treated like a user-supplied one (externalCertificate.ts).
  */
 import { splitSubjectAltNames, listServerCertificateNames } from "./names";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { buildClusterLabels } from "../../api/kinds/labels";
 import { resourceNames } from "../../api/kinds/names";
 import { parseDurationMs } from "../../api/kinds/duration";
@@ -11,8 +11,8 @@ import { ObjectApplyError } from "../../lib/kube/apply";
 import { isUnknownKindError, isForbiddenError } from "../../lib/kube/errors";
 import { deleteIfOwnedByCluster } from "../../lib/kube/foreign";
 import { buildClusterOwnerReference, toObjectRef, type KubeObject } from "../../lib/kube/objects";
-import type { ReconcileContext } from "../core/run/context";
-import type { ObservedClusterState } from "../core/run/observed";
+import type { ReconcileContext } from "../core/reconciler/context";
+import type { ObservedClusterState } from "../core/reconciler/observed";
 
 /** A cert-manager Certificate, or the CertificateRequest that cert-manager creates for each attempt. */
 export interface CertManagerResource extends KubeObject {

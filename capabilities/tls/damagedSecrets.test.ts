@@ -5,7 +5,7 @@ import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { HttpAgentClient } from "../../lib/agentClient/client";
 import type { Secret } from "../../lib/kube/objects";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
-import { decodeSecretValue } from "../core/cluster/secrets";
+import { decodeSecretValue } from "../core/cluster/secrets/secrets";
 
 let w: OperationTestHarness;
 

@@ -10,8 +10,8 @@ import {
   issueCertificate,
   createCertificateAuthority,
   type CertificateKeyPair,
-} from "../core/cluster/certificates";
-import { decodeSecretValue } from "../core/cluster/secrets";
+} from "../core/cluster/secrets/certificates";
+import { decodeSecretValue } from "../core/cluster/secrets/secrets";
 import type { Secret } from "../../lib/kube/objects";
 import { CA_PROPAGATION_MS } from "./changeover";
 import { splitPemCertificates } from "./validateExternalCert";

@@ -10,13 +10,13 @@ import { usesExternalCertificate } from "../../api/plan/effectiveOptions";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { resourceNames } from "../../api/kinds/names";
 import { selectHostByCertificate, buildApplicationHosts } from "../core/cluster/applicationHost";
-import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../core/cluster/clientCaBundle";
+import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../core/cluster/secrets/clientCaBundle";
 import type { ObservedInstance } from "../core/cluster/instance";
-import { buildSecret, decodeSecretValue } from "../core/cluster/secrets";
+import { buildSecret, decodeSecretValue } from "../core/cluster/secrets/secrets";
 import type { Secret } from "../../lib/kube/objects";
 import { formatRfc3339 } from "../../lib/kube/time";
-import type { ReconcileContext } from "../core/run/context";
-import type { ObservedClusterState } from "../core/run/observed";
+import type { ReconcileContext } from "../core/reconciler/context";
+import type { ObservedClusterState } from "../core/reconciler/observed";
 import {
   PREVIOUS_CA_RETENTION_MS,
   planCertificateChange,

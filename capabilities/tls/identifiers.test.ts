@@ -6,10 +6,10 @@
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
 import { createLegacyCa, issueLegacyCertificate } from "../../test/samples/legacyCertificates";
-import { decideWebhookCertificateStep } from "../core/installation/certificates";
-import { createWebhookCertificate } from "../core/installation/renewal";
+import { decideWebhookCertificateStep } from "../core/startup/certificates";
+import { createWebhookCertificate } from "../core/startup/renewal";
 import { WEBHOOK_SERVICE_HOST } from "../../api/kinds/installationNames";
-import { decodeSecretValue } from "../core/cluster/secrets";
+import { decodeSecretValue } from "../core/cluster/secrets/secrets";
 import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
 import {
   hasKeyIdentifiers,
@@ -17,7 +17,7 @@ import {
   issueCertificate,
   createCertificateAuthority,
   type CertificateKeyPair,
-} from "../core/cluster/certificates";
+} from "../core/cluster/secrets/certificates";
 import { listAgentCertificateNames, listServerCertificateNames } from "./names";
 import type { Secret } from "../../lib/kube/objects";
 

@@ -1,5 +1,5 @@
 import type { CapabilityDefinition } from "../capability";
-import { createWebhookCertificateRenewal } from "../core/installation/backgroundTasks";
+import { createWebhookCertificateRenewal } from "../core/startup/backgroundTasks";
 import { watchOwned } from "../watching";
 import { certificateRolloutReconciler, certificatesReconciler } from "./reconciler";
 

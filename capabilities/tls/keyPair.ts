@@ -1,6 +1,6 @@
 /** Checks that a Secret's certificate and private key belong together. */
 import { createPrivateKey, hash, X509Certificate } from "node:crypto";
-import type { CertificateKeyPair } from "../core/cluster/certificates";
+import type { CertificateKeyPair } from "../core/cluster/secrets/certificates";
 
 const MAX_CACHED_PAIRS = 10_000;
 /** The digests of matching pairs, so that an idle cluster's keys are not parsed in every reconcile. */

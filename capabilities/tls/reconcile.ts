@@ -7,14 +7,14 @@ import { parseDurationMs } from "../../api/kinds/duration";
 import { usesExternalCertificate } from "../../api/plan/effectiveOptions";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { CA_COMMON_NAME_PREFIX, resourceNames } from "../../api/kinds/names";
-import { type ReconcileContext } from "../core/run/context";
+import { type ReconcileContext } from "../core/reconciler/context";
 import { findForeignObject, type ForeignObject } from "../../lib/kube/foreign";
 import {
   ensureSecret,
   buildSecret,
   decodeSecretValue,
   awaitAllOrAggregateErrors,
-} from "../core/cluster/secrets";
+} from "../core/cluster/secrets/secrets";
 import { formatRfc3339 } from "../../lib/kube/time";
 import {
   addKeyIdentifiersToCa,
@@ -24,8 +24,8 @@ import {
   type CertificateKeyPair,
   type CertificateInfo,
   type LeafCertificateRequest,
-} from "../core/cluster/certificates";
-import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../core/cluster/clientCaBundle";
+} from "../core/cluster/secrets/certificates";
+import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../core/cluster/secrets/clientCaBundle";
 import { getRotationRequestMs, getCertificateIssuedMs, readCaTrustBundle } from "./authority";
 import { joinPemCertificates, splitPemCertificates } from "./validateExternalCert";
 import { listAgentCertificateNames, splitSubjectAltNames, listServerCertificateNames } from "./names";
@@ -36,9 +36,9 @@ import {
   findCertificateRenewalReason,
   computeValidityFromDays,
   computeValidityFromMs,
-} from "../core/cluster/certificateRenewal";
+} from "../core/cluster/secrets/certificateRenewal";
 import type { Secret } from "../../lib/kube/objects";
-import { type ObservedClusterState, appendNameConflicts } from "../core/run/observed";
+import { type ObservedClusterState, appendNameConflicts } from "../core/reconciler/observed";
 import { isMatchingKeyPair } from "./keyPair";
 
 const LOOPBACK = "127.0.0.1";

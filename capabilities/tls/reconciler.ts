@@ -1,18 +1,18 @@
 /** The reconcilers that issue and roll out the cluster's certificates. */
 import { parseDurationMs } from "../../api/kinds/duration";
 import { resourceNames } from "../../api/kinds/names";
-import { SECRET_PERMISSION } from "../core/cluster/secrets";
-import type { Reconciler } from "../core/run/reconciler";
+import { SECRET_PERMISSION } from "../core/cluster/secrets/secrets";
+import type { Reconciler } from "../core/reconciler/reconciler";
 import {
   falseCondition,
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../core/run/status/facts";
+} from "../core/reconciler/statusFacts";
 import { reconcileCaRotation } from "./authority";
 import { reconcileExternalCertificate } from "./externalCertificate";
 import { reconcileTls } from "./reconcile";
-import { describeCertificateMismatch } from "../core/run/status/certificateMismatch";
+import { describeCertificateMismatch } from "../core/status/certificateMismatch";
 
 const CERT_MANAGER = "cert-manager.io/v1";
 const DAY_MS = 86_400_000;

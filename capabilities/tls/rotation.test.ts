@@ -6,7 +6,7 @@ import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
 import { digestActiveCertificate } from "../../api/plan/activeCertificate";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
-import { decodeSecretValue } from "../core/cluster/secrets";
+import { decodeSecretValue } from "../core/cluster/secrets/secrets";
 import type { Secret } from "../../lib/kube/objects";
 import { CA_PROPAGATION_MS } from "./changeover";
 import { splitPemCertificates } from "./validateExternalCert";

@@ -7,12 +7,15 @@ import {
   createCertificateAuthority,
   inspectCertificate,
   type CertificateKeyPair,
-} from "../core/cluster/certificates";
+} from "../core/cluster/secrets/certificates";
 import { buildSampleCluster } from "../../test/kit/controller/fakes";
 import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
 import type { Secret } from "../../lib/kube/objects";
 import { listAgentCertificateNames, listServerCertificateNames } from "./names";
-import { findCertificateRenewalReason, computeValidityFromDays } from "../core/cluster/certificateRenewal";
+import {
+  findCertificateRenewalReason,
+  computeValidityFromDays,
+} from "../core/cluster/secrets/certificateRenewal";
 
 const now = new Date();
 const leaf = (dnsNames: string[]) => ({ commonName: "x", dnsNames, usages: ["server", "client"] as const });

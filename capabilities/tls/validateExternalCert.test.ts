@@ -8,7 +8,7 @@ import {
   createCertificateAuthority,
   type CertificateKeyPair,
   type LeafCertificateRequest,
-} from "../core/cluster/certificates";
+} from "../core/cluster/secrets/certificates";
 import {
   splitPemCertificates,
   validateExternalCertificate,

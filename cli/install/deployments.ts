@@ -105,7 +105,7 @@ export function buildOperatorDeployment(
     ...(program.installer && { initContainers: [program.installer] }),
     containers: template.spec.containers.map((one) => buildContainer(one, options, { isWatcher, program })),
     // This exceeds the time that a pod keeps serving after SIGTERM plus a slow request
-    // (capabilities/core/installation/webhookServer.ts).
+    // (capabilities/core/startup/webhookServer.ts).
     terminationGracePeriodSeconds: 30,
     volumes: [buildCertificateVolume(isWatcher), { name: "tmp", emptyDir: {} } as never, ...program.volumes],
     securityContext: { ...template.spec.securityContext, seccompProfile: { type: "RuntimeDefault" } },
@@ -179,7 +179,7 @@ function buildContainer(
   options: InstallOptions,
   { isWatcher, program }: { readonly isWatcher: boolean; readonly program: ModulePodSettings },
 ): Container {
-  // Probe Porpoise's own health endpoints (capabilities/core/installation/healthServer.ts). Pepr's /healthz passes even
+  // Probe Porpoise's own health endpoints (capabilities/core/startup/healthServer.ts). Pepr's /healthz passes even
   // when other parts of the process have failed.
   const probe = (path: "/healthz" | "/readyz", timing: object) => ({
     httpGet: { path, port: OPERATOR_METRICS_PORT },
@@ -225,7 +225,7 @@ function buildEnvironment(options: InstallOptions): { name: string; value: strin
     SSL_CERT_PATH: "/etc/certs/tls.crt",
     [COMPONENT_IMAGES.porpoise.variable]: image,
     // These settings detect stalled watches within minutes and wait out API server outages. By default,
-    // Pepr's client exits after a few failures, five seconds apart. capabilities/core/installation/health.ts
+    // Pepr's client exits after a few failures, five seconds apart. capabilities/core/startup/health.ts
     // decides that instead.
     PEPR_RELIST_INTERVAL_SECONDS: "60",
     PEPR_LAST_SEEN_LIMIT_SECONDS: "120",

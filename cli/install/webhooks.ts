@@ -23,7 +23,7 @@ const CHANGES_CLUSTER_SETTINGS = [
 /**
  * Exempts requests that would never be rejected, so that they succeed even when no admission pod responds
  * (failurePolicy is Fail). An object that is being deleted must be able to lose its finalizers or its
- * deletion protection (capabilities/core/cluster/deletionProtection.ts). The controller must be able to write cluster IDs
+ * deletion protection (capabilities/core/cluster/lifecycle/deletionProtection.ts). The controller must be able to write cluster IDs
  * and finalizers, and to delete expired records.
  */
 const MATCH_CONDITIONS = [

@@ -39,9 +39,9 @@ import {
   parseVerificationResponse,
   parseAgentErrorReason,
 } from "./parseResponses";
-import { sendHttpsRequest } from "../httpRequest";
+import { sendHttpsRequest } from "../../utils/httpRequest";
 import { buildInstanceHostname } from "../../api/kinds/names";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 
 /** PEM-encoded. The controller presents the agents' own certificate. */
 export interface AgentTlsCredentials {

@@ -11,7 +11,7 @@ import type {
   SearchMessage,
   SearchRequest,
 } from "../../api/wire/transactionSearch";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { searchBinlog } from "./scanner";
 
 /** A binary log file or an archived segment. */

@@ -1,7 +1,7 @@
 /** Reads the key files that another program, such as Vault Agent or a CSI driver, may write at any time. */
 import { readFile, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { KeyringUnavailableError } from "./sealed";
 
 /** A file that was modified more recently than this may be incomplete. */

@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { KeyringStatus } from "../../api/wire/memberStatus";
 import type { KeyringConfig } from "../../api/wire/backups";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import {
   formatKeyring,
   findMasterKey,

@@ -4,7 +4,7 @@
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes, scrypt } from "node:crypto";
 import { promisify } from "node:util";
-import { formatCount } from "../formatCount";
+import { formatCount } from "../../utils/formatCount";
 
 /** The content of `keyring.sealed`, format 1. Binary values are hexadecimal. */
 export interface SealedKeyring {

@@ -4,7 +4,7 @@
 import { randomUUID } from "node:crypto";
 import { open, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { replaceFileAtomically } from "../replaceFile";
+import { replaceFileAtomically } from "../../utils/replaceFile";
 import { parseSealedKeyring, type SealedKeyring } from "./sealed";
 
 export const SEALED_KEYRING_FILE = "keyring.sealed";

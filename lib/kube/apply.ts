@@ -18,7 +18,7 @@ import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } f
 import { type DependentPods, type ForeignObject, findForeignObject } from "./foreign";
 import { KubeError, type KubeClient } from "./port";
 import { WebhookMutationTracker } from "./webhookMutations";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { isDefinitiveApiRejection } from "./errors";
 import { overrideMethods } from "./wrap";
 

@@ -24,7 +24,7 @@ import {
   type KubeDeleteOptions,
 } from "./port";
 import { streamWatchEvents, streamTextLines, type TextLineListener } from "./stream";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 
 const CLUSTER_SCOPED = new Set([
   "Namespace",

@@ -1,6 +1,6 @@
 /** Classifies API server errors, and describes those that an administrator has to fix. */
-import { getErrorMessage } from "../errorMessage";
-import { formatCount } from "../formatCount";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { formatCount } from "../../utils/formatCount";
 import { KubeError, WatchRejectedError } from "./port";
 
 /** Returns 0 if there was no response, and undefined if the error is not from a request or watch. */

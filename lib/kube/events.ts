@@ -8,7 +8,7 @@ import type { ControllerLogger } from "./log";
 import { toObjectRef, type KubeObject } from "./objects";
 import { formatRfc3339 } from "./time";
 import type { KubeClient } from "./port";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 
 /** Kubernetes rejects longer messages. */
 const MAX_MESSAGE_LENGTH = 1_024;

@@ -1,5 +1,5 @@
 /**
- * Exposes the internals of kubernetes-fluent-client that runtime-patches.ts patches. The library has its own
+ * Exposes the internals of kubernetes-fluent-client that capabilities/core/startup/runtimePatches.ts patches. The library has its own
  * copies of its dependencies and does not export them. A standalone module bundles them
  * (scripts/images/standalone.ts).
  */

@@ -5,7 +5,7 @@ import { KubeObjectApplier } from "./apply";
 import { describeObjectRef, toObjectRef, type KubeObject } from "./objects";
 import { FakeKube, buildSampleCluster } from "../../test/kit/controller/fakes";
 import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
-import type { ReconcileDependencies } from "../../capabilities/core/run/dependencies";
+import type { ReconcileDependencies } from "../../capabilities/core/loop/dependencies";
 
 const RBAC = "rbac.authorization.k8s.io/v1";
 const API: Readonly<Record<string, string>> = {

@@ -9,7 +9,7 @@
  * Memory is bounded however much tenants store. For an oversized object, or one beyond its namespace's quota,
  * only the name is cached, and readers must fetch it from the API server.
  */
-import { computeBackoffMs } from "../backoff";
+import { computeBackoffMs } from "../../utils/backoff";
 import { LABEL } from "../../api/kinds/labels";
 import type { KubeObject } from "./objects";
 import { isUnknownKindError, isForbiddenError } from "./errors";

@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { createControllerMetrics } from "../../capabilities/core/run/metrics";
-import { ClusterController } from "../../capabilities/core/run/controller";
+import { createControllerMetrics } from "../../capabilities/core/metrics/metrics";
+import { ClusterController } from "../../capabilities/core/loop/controller";
 import { KubeObjectApplier } from "./apply";
 import { withKubeRequestMetrics } from "./metered";
 import type { DefaultedCluster } from "../../capabilities/core/cluster/cluster";
 import { SecretRedactor, withLogRedaction, type ControllerLogger } from "./log";
 import type { KubeObject, Secret } from "./objects";
 import { withKubeSecretRedaction } from "./redacted";
-import { reconcileCluster } from "../../capabilities/core/run/reconcile";
-import { decodeSecretValue } from "../../capabilities/core/cluster/secrets";
+import { reconcileCluster } from "../../capabilities/core/loop/reconcile";
+import { decodeSecretValue } from "../../capabilities/core/cluster/secrets/secrets";
 import { FakeAgents, FakeKube, buildSampleCluster } from "../../test/kit/controller/fakes";
 import { createFakeControllerDependencies } from "../../test/kit/controller/clusterHarness";
 import { type KubeClient, KubeError } from "./port";

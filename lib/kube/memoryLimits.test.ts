@@ -9,7 +9,7 @@ import { KubeInformer } from "./informer";
 import { readAllPages, readPageWithinSizeLimit, ListTooLargeError } from "./lists";
 import { SecretRedactor } from "./log";
 import type { KubeObject, Secret } from "./objects";
-import { readClusterSecrets } from "../../capabilities/core/cluster/secrets";
+import { readClusterSecrets } from "../../capabilities/core/cluster/secrets/secrets";
 import { FakeKube, buildSampleCluster } from "../../test/kit/controller/fakes";
 import { trimToOperationSummary, withoutThirdPartyMetadata } from "./trim";
 import type { KubeListPage, KubeListQuery, KubeWatchSource } from "./port";

@@ -4,10 +4,10 @@
  * logged immediately and then at growing intervals. This class only observes: callers keep retrying, and
  * other namespaces are unaffected.
  */
-import { computeBackoffMs } from "../backoff";
+import { computeBackoffMs } from "../../utils/backoff";
 import { type ControllerLogger } from "./log";
 import type { WatchedNamespaces } from "./scope";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 
 /** The interval between repeated warnings. */
 const WARNING_BACKOFF = { initialMs: 300_000, maxMs: 7_200_000 } as const;

@@ -5,7 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import { toCanonicalJson } from "../../api/kinds/sortedJson";
-import { isJsonObject } from "../isJsonObject";
+import { isJsonObject } from "../../utils/isJsonObject";
 
 /** Far more than a controller manages. Entries of deleted clusters are eventually evicted. */
 const MAX_ENTRIES = 20_000;

@@ -1,4 +1,4 @@
-/** Tests the import filter. test/import.test.ts compares it with examples/import.sed on recorded dumps. */
+/** Tests the import filter. test/unit/components/import.test.ts compares it with examples/import.sed on recorded dumps. */
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";

@@ -3,7 +3,7 @@
  * groups them.
  */
 import { quoteIdentifier } from "../../api/mysql/scopes";
-import { getErrorMessage } from "../errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { buildColumnLiteralExpression, type DumpedColumn } from "./literals";
 
 /** The same size as mysqldump uses. A single row may exceed it. */

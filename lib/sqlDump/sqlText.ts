@@ -6,8 +6,8 @@
 import { Readable, type Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { getErrorMessage } from "../errorMessage";
-import { createZstdDecompressor } from "../zstd";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { createZstdDecompressor } from "../../utils/zstd";
 import { normaliseLineEndings, type LineEndingOptions } from "./lineEnds";
 
 /** The file cannot be read as SQL. The caller adds the file's name to the message. */

@@ -5,7 +5,7 @@
 import type { V1Role } from "@kubernetes/client-node";
 import type { RbacPermission } from "../../api/kinds/permissions";
 import { buildPodRbacObjects } from "../../capabilities/scaling/instances/podRbac";
-import type { ClusterLocation } from "../../capabilities/core/run/context";
+import type { ClusterLocation } from "../../capabilities/core/reconciler/context";
 import { groupRbacRulesByScope, PEPR_STORE_PERMISSIONS } from "../../cli/install/serviceAccounts";
 import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE, CONTROLLER_DEPLOYMENT_NAME } from "../../cli/install/manifest";
 import { buildRbacRules, type RbacRule } from "../../cli/install/rbacRules";

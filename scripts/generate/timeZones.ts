@@ -1,5 +1,5 @@
 /**
- * Generates the IANA time zone data for MySQL's tables (agent/mysqld/timeZones.ts) in moment-timezone's
+ * Generates the IANA time zone data for MySQL's tables (agent/mysqld/config/timeZones.ts) in moment-timezone's
  * packed format. It runs from 1970, where TIMESTAMP starts, to 2037, where MySQL's own tool stops. MySQL
  * supports 370 transitions per zone.
  */

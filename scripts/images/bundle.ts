@@ -14,7 +14,7 @@ export const POD_BUNDLE_ENTRY_POINTS = {
   "agent/main.ts": "dist/agent/agent.js",
   "agent/supervisor/main.ts": "dist/agent/supervisor.js",
   "scripts/images/initContainer.ts": "dist/agent/install.js",
-  "workloads/backup/main.ts": "dist/agent/backup.js",
+  "workloads/main.ts": "dist/agent/backup.js",
   "workloads/metrics/main.ts": "dist/agent/metrics.js",
   "workloads/proxy/main.ts": "dist/agent/guide.js",
 } as const;
@@ -59,7 +59,7 @@ const OPTIONS_BY_ENTRY_POINT: Readonly<Record<string, BundleOptions>> = {
     plugins: [omitEncodingTablesPlugin, omitUnusedDataPlugin, escapeNonAsciiPlugin],
     keepNames: false,
   },
-  "workloads/backup/main.ts": { minify: true },
+  "workloads/main.ts": { minify: true },
   "workloads/metrics/main.ts": { minify: true },
   "workloads/proxy/main.ts": { minify: true, plugins: [omitEncodingTablesPlugin] },
 };

@@ -6,8 +6,8 @@ import { CHECKOUT_ROOT } from "./directories";
 const MODULE_SOURCES = [
   "pepr.ts",
   "kinds.ts",
-  "runtime-patches.ts",
   "package.json",
+  "utils",
   "api",
   "lib",
   "webhooks",

@@ -9,7 +9,7 @@ import { reportCommandFailure } from "../kit/command/terminal";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
 import { sleep, waitUntil } from "../kit/waits";
-import { createWriterTable, UniqueIdWriter } from "../process/writers";
+import { createWriterTable, UniqueIdWriter } from "../kit/clients/loopbackWriters";
 
 async function measureWindowMs(primary: LoopbackInstance, user: string): Promise<number> {
   for (const statement of buildBinlogAccountStatements(user)) await primary.sql(statement);

@@ -2,7 +2,7 @@
  * `make bench-quiet MINUTES=30`: checks that an idle cluster holds no elections, and measures its CPU and
  * memory usage. Writes out/quiet.json.
  */
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { waitForHealthyCluster, type ClusterRef } from "../kit/cluster/read";
 import { applyExampleCluster } from "../kit/cluster/create";
 import { getPrimaryAndTerm } from "../kit/faults/incident";

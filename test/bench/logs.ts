@@ -4,7 +4,7 @@
  * no sandbox. Writes out/logs.json and docs/figures/logs.json.
  */
 import type { Connection } from "mysql2/promise";
-import { StatementCostHistory } from "../../agent/statements/history";
+import { StatementCostHistory } from "../../agent/diagnostics/statements/history";
 import {
   publishBenchmarkResult,
   summariseMeasurements,

@@ -1,5 +1,5 @@
 /** Watches how a cluster's proxy pods are replaced, for `make test-upgrade`. */
-import { buildProxyPodLabels } from "../../capabilities/core/run/proxyPods";
+import { buildProxyPodLabels } from "../../capabilities/core/lookups/proxyPods";
 import type { Pod } from "../../lib/kube/objects";
 import { kubectl } from "../../sandbox/kube";
 import { getSandboxKubeClient, type ClusterRef } from "../kit/cluster/read";

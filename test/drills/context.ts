@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { applyManifests, kubectl } from "../../sandbox/kube";
 import { runInUserShell } from "../e2e/changes/userShell";
-import { patchClusterSpec } from "../e2e/members";
+import { patchClusterSpec } from "../e2e/support/members";
 import {
   checkDataConsistency,
   formatConsistencyReport,

@@ -4,7 +4,7 @@ import { LABEL } from "../../api/kinds/labels";
 import { CONTROLLER_PODS } from "../../api/kinds/names";
 import { EXPORTER_COMPONENT } from "../../capabilities/monitoring/deployment";
 import { kubectl } from "../../sandbox/kube";
-import { switchPrimaryTo } from "../e2e/members";
+import { switchPrimaryTo } from "../e2e/support/members";
 import { connectWithCredentials, readApplicationCredentials } from "../kit/clients/access";
 import { readCluster, readInstancePods } from "../kit/cluster/read";
 import type { InstancePodSnapshot } from "../kit/cluster/snapshot";

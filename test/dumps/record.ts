@@ -7,22 +7,22 @@
  */
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { readDatabaseContents } from "./contents";
-import { installLegacyMysqlVersions } from "./legacyMysql";
+import { readDatabaseContents } from "../kit/dumps/contents";
+import { installLegacyMysqlVersions } from "../kit/dumps/legacyMysql";
 import {
   buildMariadbServerCommands,
   buildMysqlServerCommands,
   ensureDumpChroot,
   DumpSourceServer,
   type DumpServerCommands,
-} from "./servers";
+} from "../kit/dumps/servers";
 import {
   SERVER_SPECIFIC_STATEMENTS,
   MYDUMPER_RECORDING_NAME,
   RECORDED_DUMPS_DIRECTORY,
   SHOP_FIXTURE_STATEMENTS,
   type FixtureStatement,
-} from "./shop";
+} from "../kit/dumps/shop";
 
 interface Source {
   readonly server: DumpServerCommands;

@@ -16,8 +16,8 @@ import { kubectl } from "../../sandbox/kube";
 import { isSandboxRunning } from "../../sandbox/lifecycle";
 import { stopEnforcingNetworkPolicies } from "../../sandbox/networkPolicies";
 import { withFileLock, readLockHolder, isLockHolderAlive } from "../../sandbox/lock";
-import { E2E_NAMESPACE, FAILURE_DIAGNOSTICS_DIR } from "../../scripts/test/e2eRun";
-import { clearWriteGaps, saveWriteGapResults } from "./writeGapResults";
+import { E2E_NAMESPACE, FAILURE_DIAGNOSTICS_DIR } from "../kit/cluster/e2eRun";
+import { clearWriteGaps, saveWriteGapResults } from "./support/writeGapResults";
 
 const LOCK_FILE = join(tmpdir(), `${E2E_NAMESPACE}.lock`);
 

@@ -1,6 +1,6 @@
 /** Fuzz checks for the parsers that a parallel copy or load uses. */
 import assert from "node:assert/strict";
-import { splitDumpSections } from "../../workloads/backup/dump/sections";
+import { splitDumpSections } from "../../workloads/dump/sections";
 import { buildInsertSyntax, RowBatchBuilder, TableChecksum } from "../../workloads/migration/rowEncoding";
 
 export const ROW_PACKET_CORPUS = ["\x0212\x04it's\x03'a'", `\xfb\xfc\x00\x01${"\\".repeat(256)}\x04NULL`].map(

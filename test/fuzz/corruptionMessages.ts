@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { listPagesInErrorLines } from "../../agent/mysqld/corruptionMessages";
+import { listPagesInErrorLines } from "../../agent/mysqld/storage/corruptionMessages";
 
 export const CORRUPTION_LINE_CORPUS = [
   "Database page corruption on disk or a failed file read of page [page id: space=7, page number=20].",

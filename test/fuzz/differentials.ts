@@ -1,11 +1,11 @@
 /** Fuzzes the two streams of differential backups: a base's page hashes, and the changes against it. */
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
-import { applyChanges } from "../../workloads/backup/differential/applyChanges";
-import { encodeChanges } from "../../workloads/backup/differential/encodeChanges";
-import { PAGE_BYTES, recordPageHashes } from "../../workloads/backup/differential/pageHashes";
-import { InvalidRecordStreamError } from "../../workloads/backup/differential/records";
-import type { DataDirectoryEntry, DataFileReader } from "../../workloads/backup/physical/tar";
+import { applyChanges } from "../../workloads/repository/differential/applyChanges";
+import { encodeChanges } from "../../workloads/repository/differential/encodeChanges";
+import { PAGE_BYTES, recordPageHashes } from "../../workloads/repository/differential/pageHashes";
+import { InvalidRecordStreamError } from "../../workloads/repository/differential/records";
+import type { DataDirectoryEntry, DataFileReader } from "../../workloads/repository/backups/tar";
 import { createSeededRandom, type RandomNumberSource } from "../kit/random";
 import { mutateSampleBytes } from "./mutate";
 

@@ -1,6 +1,6 @@
 /** Fuzzes the page checker. It must never throw, and must give the same result for any chunk size. */
 import assert from "node:assert/strict";
-import { checkTablespace } from "../../workloads/backup/pages/tablespace";
+import { checkTablespace } from "../../workloads/dataDirectory/pages/tablespace";
 import type { RandomNumberSource } from "../kit/random";
 import { readSampleTablespace, sampleMasterKeys, SAMPLE_TABLESPACE_PAGE_SIZES } from "../samples/tablespaces";
 import { mutateSampleBytes } from "./mutate";

@@ -8,13 +8,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseEncryptionHeader } from "../../agent/binlog/encrypted";
 import { scanBinlogFile } from "../../agent/binlog/scan";
-import { parseDiskCounters } from "../../agent/health/diskIo";
-import { GeneralLogParser } from "../../agent/logs/generalLog";
-import { LineSplitter } from "../../agent/logs/lines";
-import { SlowLogParser } from "../../agent/logs/slowLog";
+import { parseDiskCounters } from "../../agent/member/health/diskIo";
+import { GeneralLogParser } from "../../agent/diagnostics/logs/generalLog";
+import { LineSplitter } from "../../agent/diagnostics/logs/lines";
+import { SlowLogParser } from "../../agent/diagnostics/logs/slowLog";
 import { parsePeerFrame } from "../../agent/peers/frames";
-import { parseRaftMessage } from "../../agent/raftTopology/messages";
-import { step } from "../../agent/raft";
+import { parseRaftMessage } from "../../agent/raft/loop/messages";
+import { step } from "../../agent/raft/core";
 import {
   parseAccountsInspection,
   parseAccountsReport,
@@ -35,13 +35,13 @@ import {
   unionGtidSets,
 } from "../../api/mysql/gtid";
 import { canonicaliseQuantity, parseQuantityNanos, parseMysqlSize } from "../../api/kinds/quantity";
-import { BinlogEventReader } from "../../workloads/backup/archiver/events";
-import { parseDumpManifest } from "../../workloads/backup/catalog/dump";
-import { parseBackupManifest } from "../../workloads/backup/catalog/manifest";
-import { parseSegmentManifest, parseArchiveCheckpoint } from "../../workloads/backup/catalog/segment";
+import { BinlogEventReader } from "../../workloads/binlog/events";
+import { parseDumpManifest } from "../../workloads/repository/catalog/dump";
+import { parseBackupManifest } from "../../workloads/repository/catalog/manifest";
+import { parseSegmentManifest, parseArchiveCheckpoint } from "../../workloads/repository/catalog/segment";
 import { decodeSqlFile } from "../../lib/sqlDump/sqlText";
-import { parseTimestampMicros } from "../../workloads/backup/replay/timestamp";
-import { readBinlogTransactions } from "../../workloads/backup/replay/transactions";
+import { parseTimestampMicros } from "../../workloads/binlog/timestamp";
+import { readBinlogTransactions } from "../../workloads/binlog/transactions";
 import { DumpScanner } from "../../workloads/binlogGateway/scanner";
 import { formatKeyring, parseKeyring, ensureServerKeys } from "../../lib/keyring/keys";
 import { parseSealedKeyring } from "../../lib/keyring/sealed";

@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import config from "../../package.json";
 import { API_VERSION } from "../../api/kinds/names";
-import { issueCertificate } from "../../capabilities/core/cluster/certificates";
+import { issueCertificate } from "../../capabilities/core/cluster/secrets/certificates";
 import type { HttpKubeClient } from "../../lib/kube/client";
 import type { KubeObject } from "../../lib/kube/objects";
 import { getPkiFilePaths } from "../../sandbox/pki";

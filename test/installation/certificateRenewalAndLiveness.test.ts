@@ -19,7 +19,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
-import { joinPemCertificates } from "../../capabilities/core/installation/certificates";
+import { joinPemCertificates } from "../../capabilities/core/startup/certificates";
 import {
   PEPR_MODULE_NAME,
   OPERATOR_NAMESPACE,
@@ -31,10 +31,10 @@ import {
   CERTIFICATE_FIELD_MANAGER,
   WebhookCertificateRenewer,
   createWebhookCertificate,
-} from "../../capabilities/core/installation/renewal";
+} from "../../capabilities/core/startup/renewal";
 import type { HttpKubeClient } from "../../lib/kube/client";
 import { type KubeObject, toObjectRef, type Secret } from "../../lib/kube/objects";
-import { decodeSecretValue } from "../../capabilities/core/cluster/secrets";
+import { decodeSecretValue } from "../../capabilities/core/cluster/secrets/secrets";
 import { getPkiFilePaths } from "../../sandbox/pki";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
 import {

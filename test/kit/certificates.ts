@@ -5,7 +5,7 @@ import {
   issueCertificate,
   createCertificateAuthority,
   type CertificateKeyPair,
-} from "../../capabilities/core/cluster/certificates";
+} from "../../capabilities/core/cluster/secrets/certificates";
 
 const DAY_MS = 86_400_000;
 const buildValidityPeriod = () => ({

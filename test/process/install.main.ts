@@ -3,8 +3,8 @@
  * cached. The tests would do so themselves, but two of them must not do it concurrently.
  */
 import { reportScriptFailure } from "../../scripts/lib/fail";
-import { resolveMysqlClientCommands } from "../dumps/clients";
-import { buildLinearizabilityChecker } from "../faults/history";
+import { resolveMysqlClientCommands } from "../kit/dumps/clients";
+import { buildLinearizabilityChecker } from "../faults/members/history";
 import { installMysqlPackage } from "../kit/process/mysqlPackage";
 import { HAPROXY_PACKAGES } from "../kit/proxy/packages";
 

@@ -3,15 +3,15 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeAll, beforeEach, expect, test } from "vitest";
-import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../workloads/backup/physical/mysqld";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../workloads/job/mysqld";
 import { bundlePodPrograms } from "../../scripts/images/bundle";
 import {
   writeMysqldWrapperScript,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../kit/process/backupJob";
+} from "../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../kit/process/mysqlPackage";
-import { resolveMysqlClientCommands } from "../dumps/clients";
+import { resolveMysqlClientCommands } from "../kit/dumps/clients";
 import { ReleasedMember, type RunStatement } from "./member";
 import { ReleaseFixtures } from "./fixtures";
 

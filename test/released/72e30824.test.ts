@@ -4,12 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import { bundlePodPrograms } from "../../scripts/images/bundle";
-import {
-  buildJobMysqldConfig,
-  COPIED_DATA_MYSQLD_OPTIONS,
-  JobMysqld,
-} from "../../workloads/backup/physical/mysqld";
-import { prepareRestoreJobConfig, startBackupJobProcess } from "../kit/process/backupJob";
+import { buildJobMysqldConfig, COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../workloads/job/mysqld";
+import { prepareRestoreJobConfig, startBackupJobProcess } from "../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../kit/process/mysqlPackage";
 import recorded from "./72e30824/store.json";
 import { ReleaseFixtures } from "./fixtures";

@@ -7,16 +7,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { RestoreJobConfig } from "../../api/wire/backups";
-import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../workloads/backup/physical/mysqld";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../workloads/job/mysqld";
 import { bundlePodPrograms } from "../../scripts/images/bundle";
 import {
   listLeftoverFiles,
   writeMysqldWrapperScript,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../kit/process/backupJob";
+} from "../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../kit/process/mysqlPackage";
-import { resolveMysqlClientCommands } from "../dumps/clients";
+import { resolveMysqlClientCommands } from "../kit/dumps/clients";
 import { ReleasedMember, type RunStatement, type ReleasedMemberOptions } from "./member";
 import { ReleaseFixtures } from "./fixtures";
 import { sampleVariants } from "../kit/variants";

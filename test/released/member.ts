@@ -5,7 +5,7 @@ import { createConnection } from "mysql2/promise";
 import type { ClusterIntent } from "../../api/wire/intent";
 import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import { POD_ENV } from "../../api/wire/paths";
-import { silentLog } from "../../agent/log";
+import { silentLog } from "../../agent/runtime/log";
 import { watchCertificates, type CertificateSource } from "../../agent/peers";
 import { createPeerClient } from "../../agent/peers/client";
 import { getAgentCertificateName } from "../../capabilities/tls/names";

@@ -7,7 +7,7 @@ import * as https from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { CertificateKeyPair } from "../../capabilities/core/cluster/certificates";
+import type { CertificateKeyPair } from "../../capabilities/core/cluster/secrets/certificates";
 import { createTestCa } from "../kit/certificates";
 
 interface Slice {

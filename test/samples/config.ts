@@ -1,5 +1,5 @@
 /** The input from which an agent in a pod renders my.cnf. */
-import type { MyCnfInput } from "../../agent/mysqld/config";
+import type { MyCnfInput } from "../../agent/mysqld/config/config";
 
 export const SAMPLE_MYSQL_CONFIG_INPUT: MyCnfInput = {
   memberId: "shop-0-0.5f3a9c1e",

@@ -5,14 +5,14 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { BackupManifest } from "../../api/wire/backups";
-import { verifyManifestSignature } from "../../workloads/backup/catalog/encryption";
-import { storeBackupManifest, type BackupJobDependencies } from "../../workloads/backup/physical/backup";
-import { downloadDataDirectory } from "../../workloads/backup/physical/download";
-import { createByteRateLimiter } from "../../workloads/backup/physical/rateLimiter";
-import { readBackupManifest } from "../../workloads/backup/physical/storedBackups";
-import { uploadDataDirectory } from "../../workloads/backup/physical/upload";
-import { openBackupStore } from "../../workloads/backup/store/open";
-import type { BackupObjectStore } from "../../workloads/backup/store/store";
+import { verifyManifestSignature } from "../../workloads/repository/catalog/encryption";
+import { storeBackupManifest, type BackupJobDependencies } from "../../workloads/backup/physical";
+import { downloadDataDirectory } from "../../workloads/repository/transfer/download";
+import { createByteRateLimiter } from "../../workloads/job/rateLimiter";
+import { readBackupManifest } from "../../workloads/repository/backups/storedBackups";
+import { uploadDataDirectory } from "../../workloads/repository/transfer/upload";
+import { openBackupStore } from "../../workloads/store/open";
+import type { BackupObjectStore } from "../../workloads/store/store";
 
 /** Contents by path. An empty directory has the content null. */
 export type SampleFiles = Readonly<Record<string, Buffer | null>>;

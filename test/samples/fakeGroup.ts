@@ -1,12 +1,12 @@
 /** Fake Group Replication servers that model membership, each member's transactions and write access. */
-import type { GroupObservation, GroupLeaderRow } from "../../agent/groupReplication/observation";
+import type { GroupObservation, GroupLeaderRow } from "../../agent/group/mysqld/observation";
 import type {
   GroupMysqldListener,
   GroupMysqldPort,
   MultiPrimarySettings,
-} from "../../agent/groupReplication/port";
-import type { ClockPort } from "../../agent/ports";
-import type { ReaderAdmission } from "../../agent/mysqld/lateWriters";
+} from "../../agent/group/mysqld/port";
+import type { ClockPort } from "../../agent/raft/loop/ports";
+import type { ReaderAdmission } from "../../agent/mysqld/clients/lateWriters";
 import type { KubernetesEventText } from "../../agent/topology/dependencies";
 import type { ReplicationTopology } from "../../agent/topology/topology";
 

@@ -16,7 +16,7 @@ import {
 import type {
   CertificateKeyPair,
   LeafCertificateRequest,
-} from "../../capabilities/core/cluster/certificates";
+} from "../../capabilities/core/cluster/secrets/certificates";
 
 const { subtle } = webcrypto;
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };

@@ -14,7 +14,7 @@ import {
   type LeaderRole,
   type RaftMessage,
   type RaftState,
-} from "../../agent/raft";
+} from "../../agent/raft/core";
 
 export const [SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C] = ["a", "b", "c"].map(
   (x) => `${x.repeat(8)}-${x.repeat(4)}-${x.repeat(4)}-${x.repeat(4)}-${x.repeat(12)}`,

@@ -3,10 +3,10 @@
  * between sites.
  */
 import type { MysqldServer } from "../../agent/mysqld/server";
-import type { SqlRow } from "../../agent/mysqld/session";
-import { SiteRoleManager } from "../../agent/site/roleManager";
-import { isReadOnlyBySiteRole } from "../../agent/site/rows";
-import { parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../agent/site/sql";
+import type { SqlRow } from "../../agent/mysqld/connections/session";
+import { SiteRoleManager } from "../../agent/replicaCluster/roleManager";
+import { isReadOnlyBySiteRole } from "../../agent/replicaCluster/rows";
+import { parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../agent/replicaCluster/sql";
 import { parseWriterEpochLine, type WriterRoleResponse, type WriterRoleRequest } from "../../api/wire/site";
 
 export const SITE_A_CLUSTER_ID = "aaaaaaaa-0000-4000-8000-000000000001";
@@ -60,7 +60,7 @@ export class SimulatedSite {
     return this.isUp && !this.readOnly && !this.offline;
   }
 
-  /** A new leader opens, as in agent/replication/actions/open.ts. */
+  /** A new leader opens, as in agent/raft/mysqld/actions/open.ts. */
   elect(): void {
     const { server } = this;
     server.minimumWriterEpoch = parseWriterEpochLine(this.myCnf);

@@ -1,8 +1,8 @@
-/** Contract tests for workloads/backup/store/store.ts, which run against both a directory and real servers. */
+/** Contract tests for workloads/store/store.ts, which run against both a directory and real servers. */
 import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { beforeAll, describe, expect, test } from "vitest";
-import { ObjectNotFoundError, type BackupObjectStore } from "../../workloads/backup/store/store";
+import { ObjectNotFoundError, type BackupObjectStore } from "../../workloads/store/store";
 
 const MIB = 1024 * 1024;
 /** Larger than two upload parts, and not a multiple of the part size. */

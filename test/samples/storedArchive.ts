@@ -4,15 +4,11 @@ import { buffer } from "node:stream/consumers";
 import { formatSegmentNumber, type ArchiveSegment } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
 import type { BackupManifest } from "../../api/wire/backups";
-import { listGapsToRecord } from "../../workloads/backup/archiver/archiveProgress";
-import { ArchiveMaintenance, type ArchiveStoreAccess } from "../../workloads/backup/archiver/maintenance";
-import { BinlogSegmentStore } from "../../workloads/backup/archiver/segments";
-import { planBinlogReplay } from "../../workloads/backup/replay/planReplay";
-import {
-  ObjectNotFoundError,
-  type BackupObjectStore,
-  type StoredObject,
-} from "../../workloads/backup/store/store";
+import { listGapsToRecord } from "../../workloads/repository/archive/archiveProgress";
+import { ArchiveMaintenance, type ArchiveStoreAccess } from "../../workloads/archiver/maintenance";
+import { BinlogSegmentStore } from "../../workloads/repository/archive/segments";
+import { planBinlogReplay } from "../../workloads/restore/replay/planReplay";
+import { ObjectNotFoundError, type BackupObjectStore, type StoredObject } from "../../workloads/store/store";
 
 const FOLDER = "shop";
 const UUID = "aaaaaaaa-0000-4000-8000-000000000001";

@@ -18,7 +18,7 @@ export const SAMPLE_TABLESPACE_PAGE_SIZES = {
 };
 
 export const readSampleTablespace = (name: string): Buffer =>
-  gunzipSync(readFileSync(join(__dirname, `../../workloads/backup/pages/testdata/${name}.ibd.gz`)));
+  gunzipSync(readFileSync(join(__dirname, `../../workloads/dataDirectory/pages/testdata/${name}.ibd.gz`)));
 
 /** The master key of the temporary server that wrote the encrypted samples. */
 export const sampleMasterKeys = (name: string): Buffer | undefined =>

@@ -1,10 +1,10 @@
 /** Implements the Raft topology's methods over a test's own state, without the event loop. */
-import type { RaftEvent, RaftState } from "../../agent/raft/types";
-import { getDataSwapReadiness } from "../../agent/raftTopology/swapReadiness";
-import { summariseRaftMember } from "../../agent/raftTopology/member";
-import { listRaftReaders } from "../../agent/raftTopology/readers";
-import { buildSurvivorState } from "../../agent/raftTopology/survivorState";
-import { selectRaftSwitchoverTarget } from "../../agent/raftTopology/switchoverTarget";
+import type { RaftEvent, RaftState } from "../../agent/raft/core/types";
+import { getDataSwapReadiness } from "../../agent/raft/loop/swapReadiness";
+import { summariseRaftMember } from "../../agent/raft/loop/member";
+import { listRaftReaders } from "../../agent/raft/loop/readers";
+import { buildSurvivorState } from "../../agent/raft/loop/survivorState";
+import { selectRaftSwitchoverTarget } from "../../agent/raft/loop/switchoverTarget";
 import type { ReplicationTopology } from "../../agent/topology/topology";
 
 type TopologyMethods = Pick<

@@ -1,5 +1,5 @@
 /** The dependencies and results of actions on the mysqld model. */
-import type { RaftEvent, RaftTerm, MysqldActionEvent } from "../../agent/raft";
+import type { RaftEvent, RaftTerm, MysqldActionEvent } from "../../agent/raft/core";
 import type { SimulatedMysqld } from "./mysqld";
 import type { SeededRandom } from "./random";
 import type { SimulatedReplicationHost } from "./replication";

@@ -3,9 +3,9 @@
  * condition. Between two statements, the agent may stall or die, mysqld may die, or the term may change.
  */
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
-import { findErrantGtids } from "../../agent/replication/gtidSets";
-import type { RaftTerm, MysqldAction, MysqldActionEvent, MysqldActionName } from "../../agent/raft";
-import { containsGtidText, findLastBarrierTerm, subtractGtidText } from "../../agent/raft/logComparison";
+import { findErrantGtids } from "../../agent/raft/mysqld/gtidSets";
+import type { RaftTerm, MysqldAction, MysqldActionEvent, MysqldActionName } from "../../agent/raft/core";
+import { containsGtidText, findLastBarrierTerm, subtractGtidText } from "../../agent/raft/core/logComparison";
 import { createSimulatedTransaction, type SimulatedTransaction } from "./gtids";
 import type { SimulatedMysqld } from "./mysqld";
 import { simulateRecoverDataAction } from "./powerLoss";

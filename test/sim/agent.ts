@@ -1,6 +1,6 @@
 /**
  * A simulated agent process: the real Raft core, and a runner that implements the contract of
- * agent/raft/types.ts. "True time" is the simulation's global clock, as opposed to a member's local clock.
+ * agent/raft/core/types.ts. "True time" is the simulation's global clock, as opposed to a member's local clock.
  */
 import type {
   RaftAction,
@@ -12,13 +12,13 @@ import type {
   RaftStepResult,
   RaftAnnouncement,
   ElectionTuning,
-} from "../../agent/raft";
-import { SAVE_POLL_MS, stepWhileSaving } from "../../agent/raft";
+} from "../../agent/raft/core";
+import { SAVE_POLL_MS, stepWhileSaving } from "../../agent/raft/core";
 import type { SimulatedClock } from "./clock";
 import { SimulatedMysqldPort, type SimulatedMysqldPortHost } from "./port";
 import type { SeededRandom } from "./random";
 
-/** An agent reports CPU starvation for this long after a stall, as agent/cpuStarvation.ts would. */
+/** An agent reports CPU starvation for this long after a stall, as agent/runtime/cpuStarvation.ts would. */
 const STARVED_AFTER_STALL_MS = 10_000;
 
 export interface RaftCore {

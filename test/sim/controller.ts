@@ -3,7 +3,7 @@
  * agent at a different time. It deletes a removed member's pod only after the member has left the leader's
  * configuration, and it adopts the ID of a recovered cluster.
  */
-import type { IntendedMember, ElectionTuning, ZoneDurabilityPolicy } from "../../agent/raft";
+import type { IntendedMember, ElectionTuning, ZoneDurabilityPolicy } from "../../agent/raft/core";
 import type { InvariantChecker } from "./invariants";
 import type { RaftIntentEvent, SimulatedMember } from "./member";
 

@@ -1,6 +1,6 @@
 /** Implements the `follow` action on the mysqld model. The other actions are in actions.ts. */
-import type { RaftTerm, MysqldAction } from "../../agent/raft";
-import { findErrantGtids } from "../../agent/replication/gtidSets";
+import type { RaftTerm, MysqldAction } from "../../agent/raft/core";
+import { findErrantGtids } from "../../agent/raft/mysqld/gtidSets";
 import { SimulatedReceiverThread } from "./replication";
 import {
   SimulatedActionError,

@@ -1,4 +1,4 @@
-import type { RaftAnnouncement } from "../../agent/raft";
+import type { RaftAnnouncement } from "../../agent/raft/core";
 import { containsGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 
 /**

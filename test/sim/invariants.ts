@@ -4,7 +4,7 @@
  */
 import { computeElectionQuorum } from "../../api/plan/quorum";
 import { getInstanceName } from "../../api/kinds/names";
-import type { RaftConfiguration, DurableRaftState, RaftMessage, RaftState } from "../../agent/raft";
+import type { RaftConfiguration, DurableRaftState, RaftMessage, RaftState } from "../../agent/raft/core";
 import { TransactionSet, type SimulatedTransaction } from "./gtids";
 import type { SimulationGroundTruth } from "./truth";
 

@@ -1,6 +1,6 @@
 /** A simulated pod: its volume, mysqld, agent and supervisor. */
 import { getInstanceName } from "../../api/kinds/names";
-import { createDurableRaftState, STALL_TOLERANCE_MS } from "../../agent/raft";
+import { createDurableRaftState, STALL_TOLERANCE_MS } from "../../agent/raft/core";
 import type {
   DurableRaftState,
   RaftEvent,
@@ -10,7 +10,7 @@ import type {
   RaftAnnouncement,
   ElectionTuning,
   MysqldActionName,
-} from "../../agent/raft";
+} from "../../agent/raft/core";
 import { SimulatedAgent, type SimulatedAgentHost, type RaftCore } from "./agent";
 import type { SimulatedTransaction } from "./gtids";
 import type { InvariantChecker } from "./invariants";
@@ -459,7 +459,7 @@ export class SimulatedMember {
     };
   }
 
-  /** Mirrors the check in agent/mysqld/boot.ts, which uses agent/store/record.ts. */
+  /** Mirrors the check in agent/mysqld/lifecycle/boot.ts, which uses agent/store/record.ts. */
   private assertData(): void {
     const { config, cloning } = this.durable;
     if (this.mysqld.volume.emptied && config !== undefined && !cloning)

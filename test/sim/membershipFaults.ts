@@ -1,5 +1,5 @@
 /** Membership faults: changes to the desired members, replaced volumes, and quorum loss with recovery. */
-import { findQuorumRecoveryBlocker } from "../../agent/raft";
+import { findQuorumRecoveryBlocker } from "../../agent/raft/core";
 import { computeElectionQuorum } from "../../api/plan/quorum";
 import { SIMULATED_WITNESS_NAME } from "./controller";
 import { tryReserveDataLoss } from "./dataLoss";

@@ -1,6 +1,6 @@
 /** Deliberate bugs in membership changes, the witness and quorum recovery. mutants.ts runs them. */
-import * as raft from "../../agent/raft";
-import type { RaftEvent, HeartbeatReply, RaftState } from "../../agent/raft";
+import * as raft from "../../agent/raft/core";
+import type { RaftEvent, HeartbeatReply, RaftState } from "../../agent/raft/core";
 import { countRequiredAcks } from "../../api/plan/quorum";
 import { formatGtidSet, parseGtidSet, unionGtidSets } from "../../api/mysql/gtid";
 import type { RaftCore } from "./agent";

@@ -1,6 +1,6 @@
 /** Mutants (see mutants.ts) of a switchover in which replicas repoint to the target in advance. */
-import type { RaftEvent, RaftState } from "../../agent/raft";
-import { subtractGtidText } from "../../agent/raft/logComparison";
+import type { RaftEvent, RaftState } from "../../agent/raft/core";
+import { subtractGtidText } from "../../agent/raft/core/logComparison";
 import { mutateCoreAfterStep, mutateCoreBeforeStep } from "./mutants.membership";
 import * as scenarios from "./scenarios.switchover";
 

@@ -4,7 +4,7 @@
  * must fail within a limited number of random schedules or, if it is rare, in a dedicated scenario
  * (scenarios.ts).
  */
-import type { RaftEvent, PreVoteRequest, RaftState, VoteRequest } from "../../agent/raft";
+import type { RaftEvent, PreVoteRequest, RaftState, VoteRequest } from "../../agent/raft/core";
 import { countGtids, parseGtidSet, unionGtidSets, formatGtidSet } from "../../api/mysql/gtid";
 import type { ClusterSimulationOptions } from "./simulation";
 import { POWER_LOSS_MUTANTS } from "./mutants.powerLoss";

@@ -3,7 +3,7 @@
  * newer term cancels older actions, and mysqld's exit fails those that need it. Each action finishes exactly
  * once.
  */
-import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionName } from "../../agent/raft";
+import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionName } from "../../agent/raft/core";
 import {
   SimulatedDataLossError,
   SimulatedActionError,

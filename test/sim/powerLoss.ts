@@ -1,7 +1,7 @@
 /** Implements the `recoverData` action on the mysqld model, with the agent's own comparison of histories. */
-import type { MysqldAction, RaftTerm } from "../../agent/raft";
-import { findErrantGtids } from "../../agent/replication/gtidSets";
-import { HistoryComparison } from "../../agent/replication/powerLoss/historyComparison";
+import type { MysqldAction, RaftTerm } from "../../agent/raft/core";
+import { findErrantGtids } from "../../agent/raft/mysqld/gtidSets";
+import { HistoryComparison } from "../../agent/raft/mysqld/powerLoss/historyComparison";
 import { hasGtid, parseGtidSet } from "../../api/mysql/gtid";
 import { SimulatedActionError, type SimulatedActionHost, type SimulatedActionSteps } from "./actionHost";
 import { isNoOpStatement, TransactionSet } from "./gtids";

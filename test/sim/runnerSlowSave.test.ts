@@ -1,10 +1,10 @@
 /** Runs the agent's real event loop and core during a slow write. The simulator supplies the initial state. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { silentLog } from "../../agent/log";
-import { getNextTimerDeadline, step } from "../../agent/raft";
-import { MAX_SAVE_WAIT_MS } from "../../agent/raft/keepAlive";
-import { isServingAsPrimary } from "../../agent/raftTopology/serving";
-import { createRaftRunner } from "../../agent/runner";
+import { silentLog } from "../../agent/runtime/log";
+import { getNextTimerDeadline, step } from "../../agent/raft/core";
+import { MAX_SAVE_WAIT_MS } from "../../agent/raft/core/keepAlive";
+import { isServingAsPrimary } from "../../agent/raft/loop/serving";
+import { createRaftRunner } from "../../agent/raft/loop/runner";
 import { simulateHealthyCluster } from "./healthyCluster";
 
 beforeEach(() => void vi.useFakeTimers());

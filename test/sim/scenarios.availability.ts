@@ -2,7 +2,7 @@
  * Scenarios (see scenarios.ts) that bound how long clients wait when replicas lag or the primary stalls. They
  * use the default timing, and the bounds are simulated time.
  */
-import { computeElectionTuning } from "../../agent/raft";
+import { computeElectionTuning } from "../../agent/raft/core";
 import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
 import type { SimulatedMember } from "./member";
 import { healAndSettleSimulation, type SimulationScenario } from "./scenarios";

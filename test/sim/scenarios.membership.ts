@@ -1,5 +1,5 @@
 /** Scenarios about membership, the witness and recovery; see scenarios.ts. */
-import type { RaftMessage } from "../../agent/raft";
+import type { RaftMessage } from "../../agent/raft/core";
 import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
 import { healAndSettleSimulation, type SimulationScenario } from "./scenarios";
 import type { SimulatedMember } from "./member";

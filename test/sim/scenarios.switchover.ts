@@ -1,5 +1,5 @@
 /** Scenarios (see scenarios.ts) for a switchover in which replicas repoint to the target in advance. */
-import type { HeartbeatMessage, RaftMessage } from "../../agent/raft";
+import type { HeartbeatMessage, RaftMessage } from "../../agent/raft/core";
 import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
 import type { SimulatedMember } from "./member";
 import { SimulatedReceiverThread } from "./replication";

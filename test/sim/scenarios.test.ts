@@ -1,6 +1,6 @@
 /** A scenario for every failure branch in protocol.md, each with a fixed seed and fixed faults. */
 import { describe, expect, test } from "vitest";
-import { STALL_TOLERANCE_MS } from "../../agent/raft";
+import { STALL_TOLERANCE_MS } from "../../agent/raft/core";
 import { simulateHealthyCluster, requireWritableLeader, hasLeaderOtherThan } from "./healthyCluster";
 import { removeLongTimeoutVotersScenario } from "./scenarios.membership";
 import type { SimulatedMember } from "./member";

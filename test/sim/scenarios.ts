@@ -3,7 +3,7 @@
  * and detects its mutant (mutants.ts) within the first few seeds. The seed varies only the delays. The faults
  * are fixed, but a random schedule could also draw them.
  */
-import type { RaftMessage } from "../../agent/raft";
+import type { RaftMessage } from "../../agent/raft/core";
 import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
 import { healSimulatedFaults } from "./faults";
 import type { SimulatedMember } from "./member";

@@ -2,7 +2,7 @@
  * A deterministic simulation of pods, a network, an API server with one EndpointSlice, and clients. One seed
  * and one clock drive everything, and the invariant checker observes every step.
  */
-import * as raft from "../../agent/raft";
+import * as raft from "../../agent/raft/core";
 import type {
   RaftAction,
   RaftEvent,
@@ -10,7 +10,7 @@ import type {
   RaftState,
   RaftStepResult,
   ElectionTuning,
-} from "../../agent/raft";
+} from "../../agent/raft/core";
 import type { RaftCore } from "./agent";
 import { SimulatedClients } from "./clients";
 import {

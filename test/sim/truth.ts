@@ -1,5 +1,5 @@
 /** The simulation state that the invariant checker may read. */
-import type { DurableRaftState } from "../../agent/raft";
+import type { DurableRaftState } from "../../agent/raft/core";
 import type { SimulatedTransaction } from "./gtids";
 import type { SimulatedMysqld } from "./mysqld";
 

@@ -1,5 +1,5 @@
 /** A worker of workerPool.ts, which receives seed ranges and replies with their totals. */
-import { sleep } from "../../agent/sleep";
+import { sleep } from "../../agent/runtime/sleep";
 import { runFaultSchedule } from "./schedule";
 import { createSimulationTotals, addScheduleResult } from "./tally";
 

@@ -1,6 +1,6 @@
 /** Commits that are stored in two zones (protocol.md, Zones) must survive the loss of either zone. */
 import { describe, expect, test } from "vitest";
-import type { ZoneDurabilityPolicy } from "../../agent/raft";
+import type { ZoneDurabilityPolicy } from "../../agent/raft/core";
 import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
 import type { SimulatedMember } from "./member";
 import { runFaultSchedule, settleSimulation } from "./schedule";

@@ -5,7 +5,7 @@
  */
 import type { KubernetesMetadata } from "../../api/kinds/metadata";
 import type { ApprovalKeyProvider } from "../../api/wire/signedApprovals";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 
 /** The author of a request, as the API server authenticated them. */
 export interface UserInfo {

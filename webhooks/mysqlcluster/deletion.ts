@@ -4,7 +4,7 @@ import { listDeletedVoterVolumes } from "../../api/kinds/members";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import { createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import type { ClusterAdmissionChange } from "./rule";
 
 /**

@@ -3,7 +3,7 @@ import type { ChangePlanStep, PlanStepOfKind } from "../../api/plan/plan";
 import { createPlanEntry, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import type { SpecChange } from "../../api/plan/state";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { listFieldsCausingStep, indexOptionsByName } from "./stepCauses";
 import { formatPlanList, formatFieldValue } from "./planFormat";
 

@@ -15,7 +15,7 @@ import { buildUpdatePlanInput, buildCreationPlanInput, type SpecChange } from ".
 import { getImageSource, getCurrentAdoptedImage } from "../../api/mysql/catalog";
 import { resolveComponentImage } from "../../api/mysql/images";
 import { hasWaiver } from "../../api/kinds/waivers";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { describeEndingApprovals } from "./approvalPlan";
 import { describeClonesAfterRestart } from "./emptyDir";
 import { describeWriteDowntime } from "./downtime";

@@ -5,7 +5,7 @@ import { INSTANCES_GROUP } from "../../api/kinds/members";
 import type { PlanStepOfKind } from "../../api/plan/plan";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import type { SpecChange } from "../../api/plan/state";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { formatFieldValue } from "./planFormat";
 import { parseQuantityNanos } from "../../api/kinds/quantity";
 

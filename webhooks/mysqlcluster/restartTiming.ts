@@ -4,7 +4,7 @@ import { getPoolMaxUnavailable } from "../../api/plan/groups";
 import { findPlanStep, type ChangePlanStep, type PlanStepOfKind } from "../../api/plan/plan";
 import { isAnyWindowOpen, findNextWindow } from "../../api/plan/windows";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { formatPlanTime } from "./planFormat";
 
 type Spec = DefaultedMySQLClusterSpec;

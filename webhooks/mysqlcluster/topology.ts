@@ -2,7 +2,7 @@
 import { countToleratedFailures } from "../../api/plan/quorum";
 import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
 import { createAdvice, type ValidationProblem } from "../../api/kinds/problem";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import type { ClusterAdmissionChange } from "./rule";
 
 /** Asynchronous replicas acknowledge nothing, so commits that only the primary has are lost with it. */

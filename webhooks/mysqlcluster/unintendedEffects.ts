@@ -14,7 +14,7 @@ import { toBareOptionName } from "../../api/mysql/options";
 import { parseMysqlVersion } from "../../api/mysql/versions";
 import { getPoolMaxUnavailable } from "../../api/plan/groups";
 import { countToleratedFailures } from "../../api/plan/quorum";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { warnThreeByteUtf8 } from "../common/characterSets";
 import { findNewProblems } from "../common/newProblems";
 import type { ClusterAdmissionChange } from "./rule";

@@ -4,7 +4,7 @@ import { INSTANCES_GROUP } from "../../api/kinds/members";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { formatQuantity } from "../../api/kinds/quantity";
 import type { ReplacementVolume, ChangePlanStep } from "../../api/plan/plan";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { formatCloneEstimate } from "../common/cloneEstimate";
 import type { ClusterSpecAndStatus } from "./cloneEstimate";
 

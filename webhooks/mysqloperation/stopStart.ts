@@ -1,6 +1,6 @@
 /** Rules for the stop and start operations. */
 import { listDeletedVoterVolumes } from "../../api/kinds/members";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import type { ClusterWithMembers } from "./facts";
 import { rejectEphemeralDataLoss, rejectDeletedVolumeLoss } from "./lostVolumes";
 import { rejectOperationType, type OperationTypeRules } from "./typeRules";

@@ -1,7 +1,7 @@
 /** Admission rules for MySQLReadPool. The schema checks everything that depends on the object alone. */
 import type { MySQLReadPool } from "../../api/kinds/mysqlreadpool";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { createAdmissionHandlers, type AdmissionChange } from "../common/admission";
 import {
   warnMissingCluster,

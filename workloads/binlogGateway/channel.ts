@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { Socket } from "node:net";
 import { addAbortSignal } from "node:stream";
 import { buildErrorPacket, framePackets, MYSQL_COMMAND } from "../link/packets";
-import { readSocketBytes } from "../../lib/readSocketBytes";
+import { readSocketBytes } from "../../utils/readSocketBytes";
 import { GATEWAY_ERRNO, GatewayRefusal, RESPONSE } from "./protocol";
 
 /** Results and binary log events are streamed, so this limits only logins and commands. */

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasGtid } from "../../api/mysql/gtid";
-import { CommittedGtidPoller } from "../backup/archiver/committedGtidPoller";
+import { CommittedGtidPoller } from "../archiver/committedGtidPoller";
 import { waitUntilCommitted, type CommittedGtidSource } from "../link/sender";
 import type { GatewaySession } from "./login";
 import { getControlEndpoint } from "./primary";

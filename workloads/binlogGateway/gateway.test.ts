@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { BINLOG_EVENT } from "../../api/mysql/binlog";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { createTestCa } from "../../test/kit/certificates";
-import { encodeBinlogDumpGtidCommand } from "../backup/archiver/encode";
+import { encodeBinlogDumpGtidCommand } from "../binlog/encode";
 import { buildBinlogEvent } from "../link/events";
 import { framePackets, MAX_PACKET_BYTES } from "../link/packets";
 import { isUsernameAllowed, matchesAccountHost, selectsSameAccount } from "./accounts";

@@ -5,8 +5,8 @@
 import { once } from "node:events";
 import { createServer, Socket } from "node:net";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
-import { getErrorMessage } from "../../lib/errorMessage";
-import { ConnectionClosedError } from "../../lib/readSocketBytes";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { ConnectionClosedError } from "../../utils/readSocketBytes";
 import { PacketChannel } from "./channel";
 import { forwardDump } from "./dump";
 import { forwardLogin, type GatewaySession } from "./login";

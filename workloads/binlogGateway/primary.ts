@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { splitAccountName } from "../../api/mysql/accountName";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
-import { getErrorMessage } from "../../lib/errorMessage";
-import { connectToBinlogSource, type BinlogSourceEndpoint } from "../backup/archiver/source";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { connectToBinlogSource, type BinlogSourceEndpoint } from "../binlog/source";
 
 const PRIMARY_WAIT_MS = 20_000;
 const RETRY_MS = 250;

@@ -1,5 +1,5 @@
 /** Answers the queries of the primary's agent on one connection. Only the link can reach the source. */
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { formatGtidSet, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import {
   LINK_QUERY_PREFIX,
@@ -10,7 +10,7 @@ import {
 } from "../../api/wire/link";
 import { SELECT_GTID_EXECUTED } from "../../api/wire/externalServer";
 import { parseWireMessageJson } from "../../api/wire/schema";
-import { connectToBinlogSource } from "../backup/archiver/source";
+import { connectToBinlogSource } from "../binlog/source";
 import { ExternalReadOnlySession } from "../migration/reader";
 import { ExternalServerSession } from "../migration/server";
 import { readExternalSourceState, readSourceRole, type LateWriteObserver } from "../migration/state";

@@ -25,15 +25,15 @@ import {
 import type { ArchiveSegment } from "../../api/wire/archive";
 import type { ClusterLinkSource } from "../../api/wire/link";
 import { getTimelineId } from "../../api/wire/timeline";
-import { getGtidsAfterSegment } from "../backup/archiver/startPoint";
-import { ByteReader } from "../backup/archiver/byteReader";
-import { BinlogSegmentStore } from "../backup/archiver/segments";
-import { readBackupKey } from "../backup/catalog/encryption";
-import { findFirstSegmentIndex, type ArchiveHistory } from "../backup/replay/history";
-import { openBinlogArchive, type StoredBinlogArchive } from "../backup/replay/storedArchive";
-import { followsCurrentTimeline, splitArchiveIntoTimelines } from "../backup/replay/timelines";
-import { openBackupStore } from "../backup/store/open";
-import { formatCount } from "../../lib/formatCount";
+import { getGtidsAfterSegment } from "../repository/archive/startPoint";
+import { ByteReader } from "../binlog/byteReader";
+import { BinlogSegmentStore } from "../repository/archive/segments";
+import { readBackupKey } from "../repository/catalog/encryption";
+import { findFirstSegmentIndex, type ArchiveHistory } from "../repository/archive/history";
+import { openBinlogArchive, type StoredBinlogArchive } from "../repository/archive/storedArchive";
+import { followsCurrentTimeline, splitArchiveIntoTimelines } from "../repository/archive/timelines";
+import { openBackupStore } from "../store/open";
+import { formatCount } from "../../utils/formatCount";
 import { emptyIfClusterLocal, MAX_INSPECTED_TRANSACTION_BYTES } from "./localTransactions";
 import { LINK_HEARTBEAT_INTERVAL_MS, type BinlogSender } from "./sender";
 

@@ -1,9 +1,9 @@
 /** Streams another cluster's transactions from its primary if possible, and otherwise from its archive. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { containsGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import type { LinkFeedStatus as FeedState, ClusterLinkSource } from "../../api/wire/link";
-import { readPrimaryGtidSnapshot, type BinlogSourceEndpoint } from "../backup/archiver/source";
+import { readPrimaryGtidSnapshot, type BinlogSourceEndpoint } from "../binlog/source";
 import { ArchiveFeed } from "./archiveFeed";
 import { LiveBinlogFeed, type LiveBinlogFeedOptions } from "./liveFeed";
 import { BinlogSender } from "./sender";

@@ -14,9 +14,9 @@ import {
 } from "../../api/mysql/binlog";
 import { EMPTY_GTID_SET, type GtidSet } from "../../api/mysql/gtid";
 import type { ExternalLinkSource } from "../../api/wire/link";
-import { BINLOG_CONTROL_EVENT_TYPES, type BinlogEventChunk } from "../backup/archiver/events";
-import { encodeBinlogDumpGtidCommand, encodeBinlogDumpCommand } from "../backup/archiver/encode";
-import { BinlogStream, getConnectionSocket } from "../backup/archiver/source";
+import { BINLOG_CONTROL_EVENT_TYPES, type BinlogEventChunk } from "../binlog/events";
+import { encodeBinlogDumpGtidCommand, encodeBinlogDumpCommand } from "../binlog/encode";
+import { BinlogStream, getConnectionSocket } from "../binlog/source";
 import { formatMariadbGtid, findMariadbResumePosition } from "../migration/mariadb";
 import { findLastBinlogAnchor, type ExternalBinlogPosition } from "../migration/positions";
 import { ExternalServerSession } from "../migration/server";

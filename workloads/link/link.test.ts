@@ -19,7 +19,7 @@ import {
 } from "../../api/mysql/binlog";
 import { createSeededRandom } from "../../test/kit/random";
 import { createTestCa, writeCertificates } from "../../test/kit/certificates";
-import { BinlogEventReader } from "../backup/archiver/events";
+import { BinlogEventReader } from "../binlog/events";
 import { buildHeartbeatEvent, buildRotateEvent, buildQueryEvent } from "./events";
 import { emptyIfClusterLocal } from "./localTransactions";
 import { MAX_PACKET_BYTES } from "./packets";

@@ -5,9 +5,9 @@
 import { randomUUID } from "node:crypto";
 import { createServer, type Socket } from "node:net";
 import { once } from "node:events";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import type { ReplicationLinkConfig } from "../../api/wire/link";
-import { BinlogStreamError } from "../backup/archiver/events";
+import { BinlogStreamError } from "../binlog/events";
 import type { LateWriteObserver } from "../migration/state";
 import { ExternalBinlogFeed } from "./externalFeed";
 import { ExternalCommitTracker } from "./externalCommits";

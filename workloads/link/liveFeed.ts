@@ -8,9 +8,9 @@
 import { BINLOG_EVENT, EVENT_HEADER_BYTES, parseTransactionHeader } from "../../api/mysql/binlog";
 import type { InternalAccountNames } from "../../api/mysql/events";
 import type { GtidSet } from "../../api/mysql/gtid";
-import type { BinlogEventChunk } from "../backup/archiver/events";
-import { CommittedGtidPoller } from "../backup/archiver/committedGtidPoller";
-import { BinlogStream, type BinlogSourceEndpoint } from "../backup/archiver/source";
+import type { BinlogEventChunk } from "../binlog/events";
+import { CommittedGtidPoller } from "../archiver/committedGtidPoller";
+import { BinlogStream, type BinlogSourceEndpoint } from "../binlog/source";
 import { emptyIfClusterLocal, MAX_INSPECTED_TRANSACTION_BYTES } from "./localTransactions";
 import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
 

@@ -1,7 +1,7 @@
 /**
  * Removes what is not migrated from an external server's events, and notes the last change to migrated data.
  * Every transaction keeps its GTID. Row events pass through, and the replica's filter drops those of excluded
- * tables (agent/site/sql.ts). The state lasts for one connection. Pure.
+ * tables (agent/replicaCluster/sql.ts). The state lasts for one connection. Pure.
  */
 import { escape } from "mysql2";
 import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";

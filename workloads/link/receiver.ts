@@ -3,12 +3,12 @@ import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { createServer, type TLSSocket } from "node:tls";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { parsePreviousGtidsEvent } from "../../api/mysql/binlog";
 import type { GtidSet } from "../../api/mysql/gtid";
 import type { ReplicationLinkConfig } from "../../api/wire/link";
 import { getMysqlErrno } from "../migration/server";
-import { readReplicationCredentials } from "../backup/physical/donor";
+import { readReplicationCredentials } from "../dataDirectory/donor";
 import {
   FULL_AUTHENTICATION_REQUEST,
   MYSQL_COMMAND,
@@ -23,7 +23,7 @@ import {
   parseLoginUsername,
   isTlsRequest,
 } from "./packets";
-import { readSocketBytes } from "../../lib/readSocketBytes";
+import { readSocketBytes } from "../../utils/readSocketBytes";
 import { answerHandshakeQuery, type EmulatedMysqlServer } from "./statements";
 
 /** MySQL's error number for a failed login. */

@@ -9,7 +9,7 @@ import {
   getWrappedMysqlErrno,
   type BinlogSourceConnection,
   type BinlogSourceEndpoint,
-} from "../backup/archiver/source";
+} from "../binlog/source";
 
 /** The timeout is short because a controller is waiting for the result. */
 const CONNECT_TIMEOUT_MS = 3_000;

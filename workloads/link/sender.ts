@@ -3,7 +3,7 @@ import type { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BINLOG_MAGIC } from "../../api/mysql/binlog";
 import { hasGtid, type GtidSet } from "../../api/mysql/gtid";
-import { computeBackoffMs } from "../../lib/backoff";
+import { computeBackoffMs } from "../../utils/backoff";
 import { buildHeartbeatEvent, formatLinkLogName, buildRotateEvent } from "./events";
 import { BinlogPacketWriter } from "./writer";
 

@@ -10,7 +10,7 @@
  * This example produces `shop_orders_open{status="new"} 12`. Pure.
  */
 import { load } from "js-yaml";
-import { isJsonObject } from "../../lib/isJsonObject";
+import { isJsonObject } from "../../utils/isJsonObject";
 import { formatMetricLabels, type MetricFamilies, type MetricFamily, type MetricLabels } from "./exposition";
 
 type Usage = "LABEL" | "GAUGE" | "COUNTER" | "DISCARD";

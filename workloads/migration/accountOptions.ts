@@ -1,6 +1,6 @@
 /** Translates a row of the source's mysql.user into the options of CREATE USER. Pure. */
 import { escape } from "mysql2";
-import { isJsonObject } from "../../lib/isJsonObject";
+import { isJsonObject } from "../../utils/isJsonObject";
 import { parseJsonObject, type TextRow } from "./sourceAccounts";
 
 /** The plugin mysql_no_login, and a negative connection limit in MariaDB, also prevent every login. */

@@ -16,7 +16,7 @@ import {
   type MigrationDestination,
   type ExternalServerConfig,
 } from "../../api/wire/externalServer";
-import { isJsonObject } from "../../lib/isJsonObject";
+import { isJsonObject } from "../../utils/isJsonObject";
 import { computeAccountFingerprint } from "./accountFingerprint";
 import {
   buildAccountOptions,

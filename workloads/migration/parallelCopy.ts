@@ -4,11 +4,11 @@
  */
 import { createConnection, type Connection } from "mysql2/promise";
 import type { GtidSet } from "../../api/mysql/gtid";
-import { formatCount } from "../../lib/formatCount";
-import { getConnectionSocket, getWrappedMysqlErrno } from "../backup/archiver/source";
-import { SQL_LOADER_ACCOUNT } from "../backup/dump/createDatadir";
-import { InsertSession, LOAD_SESSION_SETTINGS } from "../backup/dump/insertSession";
-import { chooseLoadSessionCount, SessionPool } from "../backup/dump/sessionPool";
+import { formatCount } from "../../utils/formatCount";
+import { getConnectionSocket, getWrappedMysqlErrno } from "../binlog/source";
+import { SQL_LOADER_ACCOUNT } from "../dump/createDatadir";
+import { InsertSession, LOAD_SESSION_SETTINGS } from "../dump/insertSession";
+import { chooseLoadSessionCount, SessionPool } from "../dump/sessionPool";
 import { planTableCopies, type TableCopyPlan } from "./keyRanges";
 import { buildRowCopySessionSql, buildRowLayout, type CopiedTable } from "./rows";
 import type { ExternalServerSession } from "./server";

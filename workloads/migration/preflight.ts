@@ -11,7 +11,7 @@ import {
   type MigrationDestination,
   type MigrationJobConfig,
 } from "../../api/wire/externalServer";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { isMigratedDatabase } from "./databaseFilter";
 import { PROVIDER_DETECTION_VARIABLES, detectManagedProvider } from "./providers";
 import { isMariadbVersion, type ExternalServerSession } from "./server";

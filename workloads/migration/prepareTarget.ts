@@ -4,8 +4,8 @@
  */
 import type { MigrationJobConfig } from "../../api/wire/externalServer";
 import type { MigrationReport } from "../../api/wire/migrationReport";
-import { getErrorMessage } from "../../lib/errorMessage";
-import type { JobMysqld } from "../backup/physical/mysqld";
+import { getErrorMessage } from "../../utils/errorMessage";
+import type { JobMysqld } from "../job/mysqld";
 import { readAccountMigrationPlan, type AccountMigrationPlan } from "./accounts";
 import { disableUnsafeEvents } from "./events";
 import { checkMigrationSource } from "./preflight";

@@ -1,4 +1,4 @@
-/** Runs the primary's data verification queries (agent/verify) in one session on the external server. */
+/** Runs the primary's data verification queries (agent/diagnostics/verify) in one session on the external server. */
 import { formatGtidSet } from "../../api/mysql/gtid";
 import { SELECT_GTID_EXECUTED, type ExternalServerConfig } from "../../api/wire/externalServer";
 import { ExternalServerSession, type CommittedGtidReader } from "./server";

@@ -2,7 +2,7 @@
  * Turns rows of MySQL's text protocol into batches to load and checksums. This code sees every byte of a
  * migration, so it works on the received buffers and allocates nothing for each row.
  */
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 
 /** The bytes from `offset` to `end` hold each field as a length-encoded string, or as a NULL marker. */
 export interface RowPacket {

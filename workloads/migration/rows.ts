@@ -2,7 +2,7 @@
 import { Readable } from "node:stream";
 import { escapeId, type Connection as CallbackConnection, type RowDataPacket } from "mysql2";
 import type { Connection } from "mysql2/promise";
-import { getConnectionSocket } from "../backup/archiver/source";
+import { getConnectionSocket } from "../binlog/source";
 import { buildColumnLiteralExpression, type DumpedColumn } from "../../lib/sqlDump/literals";
 import {
   buildInsertSyntax,

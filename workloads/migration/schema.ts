@@ -9,7 +9,7 @@ import {
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { translateMariadbCollation, translateMariadbCollations } from "../../api/mysql/mariadbCollations";
 import type { MigrationDestination } from "../../api/wire/externalServer";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import type { DumpedColumn } from "../../lib/sqlDump/literals";
 import { stripServerSpecificClauses } from "../../lib/sqlDump/portable";
 import { recoverHiddenCharacters } from "./hiddenCharacters";

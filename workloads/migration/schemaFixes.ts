@@ -1,7 +1,7 @@
 /** Turns the source's schema into the objects that the cluster gets, fixing what has one safe answer. Pure. */
 import { escape, escapeId } from "mysql2";
 import type { MigrationDestination } from "../../api/wire/externalServer";
-import { formatCount } from "../../lib/formatCount";
+import { formatCount } from "../../utils/formatCount";
 import { rewriteDefiner } from "./definer";
 import type { ExternalServerSchema } from "./schema";
 import type { SchemaObject } from "./trial/definitionSession";

@@ -2,11 +2,11 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import type { ExternalServerConfig } from "../../api/wire/externalServer";
-import { getConnectionSocket } from "../backup/archiver/source";
-import type { SqlResultRow } from "../backup/physical/mysqld";
+import { getConnectionSocket } from "../binlog/source";
+import type { SqlResultRow } from "../job/mysqld";
 import { parseMariadbPosition } from "./mariadb";
 import { parseBinlogFileName, hashServerUuid, type ExternalBinlogPosition } from "./positions";
 import { buildSourceTlsOptions, explainSourceTlsError } from "./sourceTls";

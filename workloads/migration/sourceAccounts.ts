@@ -2,7 +2,7 @@
 import { escape, escapeId } from "mysql2";
 import { splitAccountName } from "../../api/mysql/accountName";
 import { splitPrivilegeList, STATIC_PRIVILEGES } from "../../api/mysql/privilegeNames";
-import { isJsonObject } from "../../lib/isJsonObject";
+import { isJsonObject } from "../../utils/isJsonObject";
 import type { ExternalServerSession } from "./server";
 import { ignoreDeniedTable } from "./trial/dialect";
 

@@ -1,5 +1,5 @@
 /** Determines what the external servers have committed and whether they can still accept writes. */
-import { getErrorMessage } from "../../lib/errorMessage";
+import { getErrorMessage } from "../../utils/errorMessage";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import type { ExternalLinkSource, SourceWrite } from "../../api/wire/link";
 import {

@@ -1,11 +1,11 @@
 /** Copies one table range by range, and verifies the copy. */
 import { Readable } from "node:stream";
 import type { Connection, ResultSetHeader, RowDataPacket } from "mysql2/promise";
-import { getErrorMessage } from "../../lib/errorMessage";
-import { formatCount } from "../../lib/formatCount";
-import type { InsertSession } from "../backup/dump/insertSession";
-import type { SessionPool } from "../backup/dump/sessionPool";
-import type { JobProgressTracker } from "../backup/physical/progress";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { formatCount } from "../../utils/formatCount";
+import type { InsertSession } from "../dump/insertSession";
+import type { SessionPool } from "../dump/sessionPool";
+import type { JobProgressTracker } from "../job/progress";
 import { buildRangeClauses, findRangeEnd, type KeyBoundary, type TableCopyPlan } from "./keyRanges";
 import { TableChecksum, type RowBatch } from "./rowEncoding";
 import { streamRowBatches, visitRows, type RowLayout } from "./rows";

@@ -7,7 +7,7 @@ import { lookup } from "node:dns/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ProxySidecarConfig } from "../../api/wire/proxy";
 import type { AgentRoute } from "../../api/wire/route";
-import { computeBackoffMs } from "../../lib/backoff";
+import { computeBackoffMs } from "../../utils/backoff";
 import { pollAgentRoute } from "./routeClient";
 
 /** Resolvers cache DNS answers for several seconds anyway. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { JDBC_TLS_PARAMETERS } from "../../core/cluster/jdbc";
-import { MYSQL2_TLS_PARAMETER } from "../../core/cluster/nodeUrl";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { JDBC_TLS_PARAMETERS } from "../connection/jdbc";
+import { MYSQL2_TLS_PARAMETER } from "../connection/nodeUrl";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { updateUriLogin, updateJdbcUrlLogin, updateUrlHost, buildMysqlUri } from "./connectionUrls";
 import type { Secret } from "../../../lib/kube/objects";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Secret } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 
 test("an app Secret restored from another namespace stops pointing at the original cluster", async () => {
   const w = new ClusterTestHarness();

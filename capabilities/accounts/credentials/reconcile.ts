@@ -7,23 +7,23 @@ import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import { REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { buildApplicationHosts, readApplicationHost } from "../../core/cluster/applicationHost";
-import { getClientCaBundle } from "../../core/cluster/clientCaBundle";
-import { diffIdentityAnnotations, diffSecretOwners } from "../../core/cluster/retainedSecrets";
+import { getClientCaBundle } from "../../core/cluster/secrets/clientCaBundle";
+import { diffIdentityAnnotations, diffSecretOwners } from "../../core/cluster/secrets/retainedSecrets";
 import {
   patchSecret,
   ensureSecret,
   decodeSecretValue,
   awaitAllOrAggregateErrors,
   type SecretChange,
-} from "../../core/cluster/secrets";
-import { findSplitAddress, toSplitSecretValues, type SplitAddress } from "../../core/cluster/splitAddress";
+} from "../../core/cluster/secrets/secrets";
+import { findSplitAddress, toSplitSecretValues, type SplitAddress } from "../connection/splitAddress";
 import { updateUriLogin, updateUrlHost, updateJdbcUrlLogin, type ApplicationLogin } from "./connectionUrls";
-import { MYSQL2_TLS_PARAMETER } from "../../core/cluster/nodeUrl";
+import { MYSQL2_TLS_PARAMETER } from "../connection/nodeUrl";
 import { describeLoginMismatch, buildLoginPatch, readSourceLogins } from "./sourceLogins";
 import { findCredentialSecretProblems } from "./secretProblems";
-import { generatePassword, createPasswordGenerator } from "../../core/cluster/password";
+import { generatePassword, createPasswordGenerator } from "../connection/password";
 import {
   buildAppSecretValues,
   buildRootSecretValues,
@@ -31,7 +31,7 @@ import {
   type ApplicationAddress,
 } from "./secrets";
 import type { Secret } from "../../../lib/kube/objects";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 
 /** Runs after the TLS reconciler, because `<cluster>-app` includes the CA certificate. */
 export async function reconcileCredentials(

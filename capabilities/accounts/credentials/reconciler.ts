@@ -1,9 +1,9 @@
 /** The reconciler for the Secrets that hold the root, application and agent passwords. */
 import { resourceNames } from "../../../api/kinds/names";
 import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
-import { SECRET_PERMISSION } from "../../core/cluster/secrets";
-import type { Reconciler } from "../../core/run/reconciler";
-import { stalledCondition, type ClusterStatusContext } from "../../core/run/status/facts";
+import { SECRET_PERMISSION } from "../../core/cluster/secrets/secrets";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { stalledCondition, type ClusterStatusContext } from "../../core/reconciler/statusFacts";
 import { reconcileCredentials } from "./reconcile";
 
 /** Its name is "accounts" because that is a released metric label value. */

@@ -1,12 +1,12 @@
 /**
  * Finds mistakes in user-written Secrets that prevent pods from starting or applications from logging in.
- * Passwords are used byte for byte (agent/mysqld/secrets.ts), but names are trimmed, because a MySQL database
+ * Passwords are used byte for byte (agent/mysqld/credentials/secrets.ts), but names are trimmed, because a MySQL database
  * name cannot end in a line break.
  */
 import { REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import type { Secret } from "../../../lib/kube/objects";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 
 const NAME_KEYS: readonly string[] = ["username", "database"];
 

@@ -1,6 +1,6 @@
 /** Builds the contents of the Secrets of the built-in MySQL accounts. */
-import { JDBC_TLS_PARAMETERS } from "../../core/cluster/jdbc";
-import { MYSQL2_TLS_PARAMETER } from "../../core/cluster/nodeUrl";
+import { JDBC_TLS_PARAMETERS } from "../connection/jdbc";
+import { MYSQL2_TLS_PARAMETER } from "../connection/nodeUrl";
 import { buildMysqlUri, type ApplicationLogin } from "./connectionUrls";
 
 export interface ApplicationAddress {

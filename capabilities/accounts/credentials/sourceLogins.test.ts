@@ -4,7 +4,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { Secret } from "../../../lib/kube/objects";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 
 let w: OperationTestHarness;
 

@@ -8,10 +8,10 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { replicatesFromRemoteCluster } from "../../../api/kinds/externalSource";
 import type { Secret } from "../../../lib/kube/objects";
-import { readSecret, decodeSecretValue } from "../../core/cluster/secrets";
-import type { ReconcileContext } from "../../core/run/context";
-import { buildClusterRef } from "../../core/run/siteClients";
-import { resolveClusterReference } from "../../core/run/sourceCluster";
+import { readSecret, decodeSecretValue } from "../../core/cluster/secrets/secrets";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { buildClusterRef } from "../../core/lookups/siteClients";
+import { resolveClusterReference } from "../../core/lookups/sourceCluster";
 
 const LOGIN_KEYS = { app: ["username", "password", "database"], root: ["username", "password"] } as const;
 type AccountName = keyof typeof LOGIN_KEYS;

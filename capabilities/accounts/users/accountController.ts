@@ -3,7 +3,7 @@
  * a periodic resync catches changes made directly in MySQL, which produce no event.
  */
 import type { AccountsReport } from "../../../api/wire/accountsReport";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -20,7 +20,7 @@ import { KubeError, type KubeClient, type KubeListQuery } from "../../../lib/kub
 import { trimToObjectIdentity, withoutThirdPartyMetadata } from "../../../lib/kube/trim";
 import { createStatusUpdateFilter } from "../../../lib/kube/watchEvents";
 import { getRecordClusterKey } from "../../core/records/openRecords";
-import { WorkQueue, type ReconcileResult } from "../../core/run/queue";
+import { WorkQueue, type ReconcileResult } from "../../core/queue/queue";
 import { AccountResourceCache } from "./resourceCache";
 import { getClientCertificateSecretName } from "./clientCertificate";
 import { hasClusterAccountSettings, ClusterAccountRegistry, type ClusterAccountContext } from "./reconciler";

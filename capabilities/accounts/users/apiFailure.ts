@@ -3,9 +3,9 @@
  * whose condition quotes Kubernetes' message.
  */
 import type { ConditionReason } from "../../../api/kinds/conditions";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
-import { computeBackoffMs } from "../../../lib/backoff";
+import { computeBackoffMs } from "../../../utils/backoff";
 
 export interface AccountApiFailure {
   readonly reason: ConditionReason;

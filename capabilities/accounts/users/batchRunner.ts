@@ -2,9 +2,9 @@
  * Processes the resources of one reconcile with limited concurrency. A failure is written to the affected
  * resource's status, and the others continue.
  */
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import type { ControllerLogger } from "../../../lib/kube/log";
-import type { ReconcileResult } from "../../core/run/queue";
+import type { ReconcileResult } from "../../core/queue/queue";
 import { getAccountResourceKey, type AccountResource } from "./resources";
 import { classifyAccountApiFailure, type AccountApiFailure } from "./apiFailure";
 

@@ -9,7 +9,7 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import { FakeKube, buildSampleCluster } from "../../../test/kit/controller/fakes";
 import type { Secret } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { rotateBuiltInPasswords } from "./builtInPasswords";
 import { RecreatedSecretTracker } from "./recreatedSecrets";
 

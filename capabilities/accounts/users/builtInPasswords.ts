@@ -5,12 +5,12 @@
 import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
 import type { DesiredLogin } from "../../../api/wire/users";
 import { resourceNames } from "../../../api/kinds/names";
-import { createPasswordGenerator } from "../../core/cluster/password";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { createPasswordGenerator } from "../connection/password";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { toObjectRef, type Secret } from "../../../lib/kube/objects";
 import { buildEventObject, recordKubeEvents } from "../../../lib/kube/events";
 import { KubeError } from "../../../lib/kube/port";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import {
   isPasswordInRecord,
   parsePasswordRecord,

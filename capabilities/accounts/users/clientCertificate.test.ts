@@ -6,7 +6,7 @@ import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
 import { FakeKube } from "../../../test/kit/controller/fakes";
-import { createCertificateAuthority, type CertificateKeyPair } from "../../core/cluster/certificates";
+import { createCertificateAuthority, type CertificateKeyPair } from "../../core/cluster/secrets/certificates";
 import type { Secret } from "../../../lib/kube/objects";
 import { reconcileClientCertificate, type ClientCertificate } from "./clientCertificate";
 import type { UserResource } from "./resources";

@@ -9,13 +9,16 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
 import { resourceNames } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
-import { findCertificateRenewalReason, computeValidityFromMs } from "../../core/cluster/certificateRenewal";
+import {
+  findCertificateRenewalReason,
+  computeValidityFromMs,
+} from "../../core/cluster/secrets/certificateRenewal";
 import {
   issueCertificate,
   inspectCertificate,
   type CertificateKeyPair,
-} from "../../core/cluster/certificates";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+} from "../../core/cluster/secrets/certificates";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { toObjectRef, type Secret } from "../../../lib/kube/objects";
 import type { UserResource } from "./resources";
 import {

@@ -1,8 +1,8 @@
 /** Builds the contents of the `<name>-mysql` Secret, with connection strings for common drivers. */
 import type { MySQLUserSpec } from "../../../api/kinds/mysqluser";
 import { buildApplicationHosts } from "../../core/cluster/applicationHost";
-import { JDBC_TLS_PARAMETERS } from "../../core/cluster/jdbc";
-import { MYSQL2_TLS_PARAMETER } from "../../core/cluster/nodeUrl";
+import { JDBC_TLS_PARAMETERS } from "../connection/jdbc";
+import { MYSQL2_TLS_PARAMETER } from "../connection/nodeUrl";
 
 export interface ConnectionSecretInput {
   readonly username: string;

@@ -9,7 +9,7 @@ import {
 import { getDatabaseName } from "../../../api/kinds/mysqldatabase";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { ConditionFinding } from "../../core/run/status/facts";
+import type { ConditionFinding } from "../../core/reconciler/statusFacts";
 import { isUserResource, type AccountResource } from "./resources";
 import type { UserSecretsResult } from "./secrets";
 import type { AccountApiFailure } from "./apiFailure";

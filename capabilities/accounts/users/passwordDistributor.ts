@@ -4,7 +4,7 @@
  * receives all of them again.
  */
 import type { PasswordsResponse } from "../../../api/wire/passwords";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { AgentTooOldError, type AgentAddress, type AgentClient } from "../../../lib/agentClient/client";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import type { ClusterAccountContext } from "./reconciler";

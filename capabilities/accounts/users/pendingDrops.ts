@@ -9,7 +9,7 @@ import { LABEL } from "../../../api/kinds/labels";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { resourceNames } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { toObjectRef, type KubeObjectRef, type Secret } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { MAX_ACCOUNT_RESOURCES, isRetainedOnDeletion } from "./classify";

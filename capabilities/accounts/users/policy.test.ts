@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createPasswordGenerator } from "../../core/cluster/password";
+import { createPasswordGenerator } from "../connection/password";
 import { buildPasswordPolicy } from "./policy";
 
 test("converts policy durations to days, and an empty policy to undefined", () => {

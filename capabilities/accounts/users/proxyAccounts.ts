@@ -8,7 +8,7 @@ import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { resourceNames } from "../../../api/kinds/names";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import { buildClusterOwnerReference, type Secret } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";

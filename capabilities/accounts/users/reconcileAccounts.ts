@@ -3,7 +3,7 @@
  * to the leader's agent, and writes its report to their status. The reconcile is idempotent.
  */
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import type { EventReason } from "../../../api/kinds/events";
 import { CLEANUP_FINALIZER } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -15,7 +15,7 @@ import { toObjectRef } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
 import { KubeError } from "../../../lib/kube/port";
 import { emitRecordEvent, removeRecordFinalizer } from "../../core/records/store";
-import type { ReconcileResult } from "../../core/run/queue";
+import type { ReconcileResult } from "../../core/queue/queue";
 import { hasClusterAccountSettings, type ClusterAccountContext } from "./reconciler";
 import {
   syncAccountsWithAgent,

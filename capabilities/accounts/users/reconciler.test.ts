@@ -5,7 +5,7 @@ import type { Secret } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { createTestReconcilers } from "../../../test/kit/controller/reconcilers";
 import { addRemoteCluster, buildRemoteClusterRef } from "../../../test/kit/controller/remoteSites";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { ClusterAccountRegistry } from "./reconciler";
 
 test("accounts are reconciled on each change of the site's role, and shared only with the source's consent", async () => {

@@ -9,7 +9,7 @@ import type { PasswordPolicy, DesiredLogin } from "../../../api/wire/users";
 import { resourceNames } from "../../../api/kinds/names";
 import { isExternalSourceName } from "../../../api/kinds/externalSource";
 import { deriveLoginKey } from "../../../api/mysql/linkAccount";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import { ACCOUNT_PERMISSIONS } from "./resources";
 import { buildPasswordPolicy } from "./policy";
@@ -22,12 +22,12 @@ import {
   type AgentAddress,
   type AgentTlsCredentials,
 } from "../../../lib/agentClient/client";
-import { findSplitAddress, type SplitAddress } from "../../core/cluster/splitAddress";
+import { findSplitAddress, type SplitAddress } from "../connection/splitAddress";
 import { readApplicationHost } from "../../core/cluster/applicationHost";
-import { getClientCaBundle } from "../../core/cluster/clientCaBundle";
+import { getClientCaBundle } from "../../core/cluster/secrets/clientCaBundle";
 import { getLeadershipKey } from "../../core/cluster/members/leadership";
-import type { Reconciler } from "../../core/run/reconciler";
-import type { ReconcileContext } from "../../core/run/context";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import type { ReconcileContext } from "../../core/reconciler/context";
 
 export interface LeaderAgentAccess {
   /** The instance name. */

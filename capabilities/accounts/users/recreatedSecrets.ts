@@ -2,7 +2,7 @@
  * Remembers the cluster's own Secrets, in memory only. A deleted Secret is recreated with new passwords, and
  * this lets clients keep using the previous password for the overlap period.
  */
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import type { Secret } from "../../../lib/kube/objects";
 
 interface SecretSnapshot {

@@ -9,11 +9,11 @@ import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { deriveLoginKey } from "../../../api/mysql/linkAccount";
 import type { InspectedObject } from "../../../api/wire/accountsInspection";
 import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { unlessForbidden } from "../../../lib/kube/errors";
 import type { KubeClient } from "../../../lib/kube/port";
-import { decodeSecretValue, readSecret } from "../../core/cluster/secrets";
-import { parseNamespacedClusterName } from "../../core/run/siteClients";
+import { decodeSecretValue, readSecret } from "../../core/cluster/secrets/secrets";
+import { parseNamespacedClusterName } from "../../core/lookups/siteClients";
 import {
   findCounterpart,
   readReplicatedLogin,

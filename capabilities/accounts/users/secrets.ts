@@ -8,9 +8,9 @@ import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
 import type { ConditionReason } from "../../../api/kinds/conditions";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { decodeSecretValue } from "../../core/cluster/secrets";
-import { toSplitSecretValues, type SplitAddress } from "../../core/cluster/splitAddress";
-import { createPasswordGenerator } from "../../core/cluster/password";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
+import { toSplitSecretValues, type SplitAddress } from "../connection/splitAddress";
+import { createPasswordGenerator } from "../connection/password";
 import type { Secret } from "../../../lib/kube/objects";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import {

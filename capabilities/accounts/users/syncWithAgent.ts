@@ -1,7 +1,7 @@
 /** Sends the desired accounts and databases to the leader's agent, unless it already has that revision. */
 import type { AccountsReport } from "../../../api/wire/accountsReport";
 import type { AccountHandover, DesiredDatabase, DesiredUser } from "../../../api/wire/users";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";

@@ -8,7 +8,7 @@ import {
 } from "../../../api/mysql/gtid";
 import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
 import { getHighestTerm, reportsPrimaryRole } from "../../core/cluster/members/leadership";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 
 export interface ClosedCluster {
   /** The instance to archive from. Absent while a member accepts writes, or if none can be read. */

@@ -8,7 +8,7 @@ import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { addKeyProvider, selectKeyProvider } from "../../core/cluster/keyProvider";
+import { addKeyProvider, selectKeyProvider } from "../../core/cluster/pods/keyProvider";
 import { buildPodTemplate, buildLostNodeTolerations } from "../../core/cluster/pods/pod";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import {

@@ -1,8 +1,8 @@
 /** Builds events for archive gaps and for members that retain unarchived binary logs. Pure. */
 import type { ClusterEvent } from "../../../api/kinds/events";
-import type { ClusterStatusChange } from "../../core/run/reconciler";
-import { findClusterCondition } from "../../core/run/status/facts";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ClusterStatusChange } from "../../core/reconciler/reconciler";
+import { findClusterCondition } from "../../core/reconciler/statusFacts";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { isArchiving } from "./state";
 
 export const buildArchiveEvents = (change: ClusterStatusChange): readonly ClusterEvent[] => [

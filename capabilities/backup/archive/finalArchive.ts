@@ -13,9 +13,9 @@ import {
 } from "../../../api/mysql/gtid";
 import type { ArchiveState } from "../../../api/wire/archiveState";
 import type { Pod } from "../../../lib/kube/objects";
-import type { FinalArchiveProgress } from "../../core/cluster/finalArchive";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { FinalArchiveProgress } from "../../core/cluster/lifecycle/finalArchive";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { ARCHIVER_COMPONENT } from "./deployment";
 import { ensureArchiver } from "./pod";
 import { isArchiving, parseArchiverState } from "./state";

@@ -16,7 +16,7 @@ import {
   parseArchiveHolds,
   type ArchiveHolds,
 } from "../../../api/wire/archiveHolds";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import { toObjectRef, type KubeObject, type Pod } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ObservedArchiver } from "../../core/run/observedBackups";
+import type { ObservedArchiver } from "../../core/reconciler/observedBackups";
 import { isArchiveBehind } from "./lag";
 
 const now = new Date("2026-11-21T12:00:00Z");

@@ -1,6 +1,6 @@
 /** Computes the archive lag and decides when to report it. Pure. */
-import type { ClusterStatus } from "../../core/run/status/facts";
-import type { ObservedArchiver } from "../../core/run/observedBackups";
+import type { ClusterStatus } from "../../core/reconciler/statusFacts";
+import type { ObservedArchiver } from "../../core/reconciler/observedBackups";
 
 /** A shorter lag is normal while a pod is replaced, a primary is elected or the store is busy. */
 const MAX_LAG_INTERVALS = 10;

@@ -2,7 +2,7 @@
  * Decides which members suspend binary log purging because the archiver is behind. mysqld purges by age. A
  * full disk would block all writes, so a member that is low on space purges even unarchived logs. Pure.
  */
-import type { ObservedBinlogRetention } from "../../core/run/observedBackups";
+import type { ObservedBinlogRetention } from "../../core/reconciler/observedBackups";
 
 /** Purging is suspended once the lag exceeds this fraction of the binary log expiry period. */
 const MAX_LAG_FRACTION = 1 / 4;

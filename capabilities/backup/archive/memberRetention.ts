@@ -1,10 +1,10 @@
 /** Applies the binary log retention rule to the disk usage that the members report. Pure. */
 import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
 import { collectRequestedOptions } from "../../../api/plan/effectiveOptions";
-import { computeEffectiveOptions } from "../../core/cluster/options";
+import { computeEffectiveOptions } from "../../core/cluster/options/myCnf";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedArchiver, ObservedBinlogRetention } from "../../core/run/observedBackups";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedArchiver, ObservedBinlogRetention } from "../../core/reconciler/observedBackups";
 import { decideBinlogRetention } from "./logRetention";
 import { computeArchiveLagMs } from "./lag";
 

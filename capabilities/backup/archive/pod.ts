@@ -3,16 +3,16 @@ import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
-import { hasExternalCertificate } from "../../core/cluster/clientCaBundle";
-import { findPodProblem } from "../../core/cluster/podProblem";
+import { hasExternalCertificate } from "../../core/cluster/secrets/clientCaBundle";
+import { findPodProblem } from "../../core/cluster/pods/podProblem";
 import { describePodBlocker } from "../jobs/podBlockers";
 import { copyStoreSecrets, StoreSecretCopyError } from "../jobs/launch";
 import { buildStoreClaimLabel } from "../jobs/sameNode";
 import { listKubeEvents, type StoredKubeEvent } from "../../../lib/kube/events";
 import type { ForeignObject } from "../../../lib/kube/foreign";
 import type { Pod } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
-import { readOwnedObject } from "../../core/run/ownedObject";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { readOwnedObject } from "../../core/reconciler/ownedObject";
 import {
   buildArchiverRbac,
   ARCHIVER_COMPONENT,
@@ -21,7 +21,7 @@ import {
   type ArchiverDeploymentInput,
   type Deployment,
 } from "./deployment";
-import type { ObservedArchiver } from "../../core/run/observedBackups";
+import type { ObservedArchiver } from "../../core/reconciler/observedBackups";
 import { resolveArchiveStore } from "./store";
 import { parseArchiverState } from "./state";
 import { describePodOwner, findPodBlockedByArchiver } from "./yieldNode";

@@ -3,12 +3,12 @@ import { isDeepStrictEqual } from "node:util";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { containsDesiredFields } from "../../../lib/kube/apply";
 import type { Pod } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { pickDesiredFields } from "../../../lib/kube/webhookMutations";
-import { dryRunWorkload } from "../../core/run/preflight/admission";
-import type { PreflightHold } from "../../core/run/preflight/replacement";
-import { checkRecreation } from "../../core/run/preflight/check";
-import { deleteTrials } from "../../core/run/preflight/trial";
+import { dryRunWorkload } from "../../core/restarts/preflight/admission";
+import type { PreflightHold } from "../../core/reconciler/preflight/replacement";
+import { checkRecreation } from "../../core/restarts/preflight/check";
+import { deleteTrials } from "../../core/restarts/preflight/trial";
 import type { Deployment } from "./deployment";
 import type { ForeignObject } from "../../../lib/kube/foreign";
 

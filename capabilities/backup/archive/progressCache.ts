@@ -4,8 +4,8 @@
  */
 import { MAX_CLOCK_SKEW_MS } from "../../../api/plan/recoverable";
 import { BACKUP_POLL_INTERVAL_MS, type ArchiveState } from "../../../api/wire/archiveState";
-import type { ClusterStatus } from "../../core/run/status/facts";
-import type { ObservedArchiver } from "../../core/run/observedBackups";
+import type { ClusterStatus } from "../../core/reconciler/statusFacts";
+import type { ObservedArchiver } from "../../core/reconciler/observedBackups";
 import { computeArchiveLagLimitMs, getArchivedUntilMs, isArchiveBehind } from "./lag";
 import { getStateIfRecoveryWindowKnown } from "./state";
 

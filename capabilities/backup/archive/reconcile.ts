@@ -4,13 +4,13 @@
  */
 import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { isStopRequested } from "../../core/cluster/cluster";
-import type { ReconcileContext } from "../../core/run/context";
-import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
-import { deleteOwnedObject } from "../../core/run/ownedObject";
-import type { ObservedArchiver } from "../../core/run/observedBackups";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/reconciler/observed";
+import { deleteOwnedObject } from "../../core/reconciler/ownedObject";
+import type { ObservedArchiver } from "../../core/reconciler/observedBackups";
 import { selectMembersRetainingBinlogs } from "./memberRetention";
 import { ensureArchiver, getArchiverDeploymentRef } from "./pod";
-import { mayOwnObject } from "../../core/run/cacheHints";
+import { mayOwnObject } from "../../core/reconciler/cacheHints";
 
 /**
  * Runs after the members reconciler, because the members' free space decides which of them retain binary

@@ -1,7 +1,7 @@
 /** Binary log archiving (spec.backup.archive), which enables point-in-time recovery. */
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
-import type { Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_BLOCKED_MS } from "../../core/reconciler/requeueDelays";
 import type { ArchiveProgressCache } from "./progressCache";
 import { buildArchiveEvents } from "./events";
 import { reconcileArchive } from "./reconcile";

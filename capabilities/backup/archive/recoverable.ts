@@ -8,8 +8,8 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
   type ClusterStatus,
-} from "../../core/run/status/facts";
-import type { ObservedArchiver } from "../../core/run/observedBackups";
+} from "../../core/reconciler/statusFacts";
+import type { ObservedArchiver } from "../../core/reconciler/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 import { isArchiveBehind, getArchivedUntilMs } from "./lag";
 import { isArchiving } from "./state";

@@ -1,6 +1,6 @@
 /** Builds the archive's fields of status.backup. Pure. */
-import type { ClusterStatusContext, ClusterStatus } from "../../core/run/status/facts";
-import type { ObservedArchiver } from "../../core/run/observedBackups";
+import type { ClusterStatusContext, ClusterStatus } from "../../core/reconciler/statusFacts";
+import type { ObservedArchiver } from "../../core/reconciler/observedBackups";
 import { computeArchiveLagMs, getArchivedUntilMs } from "./lag";
 import { getStateIfRecoveryWindowKnown, isArchiving } from "./state";
 import { formatRfc3339 } from "../../../lib/kube/time";

@@ -6,7 +6,7 @@ import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { LABEL } from "../../../api/kinds/labels";
 import { resolveStoreReference, readClaimAccessModes, type ResolvedBackupStore } from "../jobs/stores";
 import { findClusterBackupStore } from "../jobs/restoreSource";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import type { Deployment } from "./deployment";
 
 type StoreLookup = ResolvedBackupStore | { readonly waitsFor: string };

@@ -4,7 +4,7 @@ import type { ClusterEvent } from "../../../api/kinds/events";
 import type { ArchiveGap, ArchiveState } from "../../../api/wire/archiveState";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef, type Pod } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { parseArchiverState } from "./state";
 
 /** On the archiver's pod. Identifies the warnings that were last recorded. */

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
 import { createTestReconcilers } from "../../../test/kit/controller/reconcilers";
-import type { ProxyDeployment } from "../../core/run/proxies";
+import type { ProxyDeployment } from "../../core/lookups/proxies";
 import { BackupHistoryCache } from "./historyCache";
 
 let w: RestoreTestHarness;

@@ -6,7 +6,7 @@ import { getPathFolder } from "../../../api/kinds/backupFolder";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 
 export interface CurrentClusterIdentity {
   /** The ID recorded on the cluster. */

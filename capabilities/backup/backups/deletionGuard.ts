@@ -10,7 +10,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import { getPathFolder } from "../../../api/kinds/backupFolder";
 import { MAX_CLOCK_SKEW_MS } from "../../../api/plan/recoverable";
 import { isBackupAvailable } from "../../../api/plan/recoverableBackups";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { buildEventObject, recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import type { ObjectControllerDependencies } from "../../core/records/objectController";

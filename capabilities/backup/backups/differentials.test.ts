@@ -11,7 +11,7 @@ import {
   SUCCESSFUL_BACKUP_RESULT,
 } from "../../../test/kit/controller/backupHarness";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
-import { registerClusterMetrics } from "../../core/run/clusterMetrics";
+import { registerClusterMetrics } from "../../core/metrics/clusterMetrics";
 import { resolveRestoreSource } from "../jobs/restoreSource";
 import { selectBackupsToPrune } from "./schedule";
 

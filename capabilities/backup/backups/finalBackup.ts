@@ -3,20 +3,20 @@
  * failed backups are retried. Nothing can be created in a terminating namespace, so there the deletion
  * proceeds immediately.
  */
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { CLEANUP_FINALIZER, ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { coversAllDatabases, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { isAwaitingFinalBackup } from "../../core/cluster/deletionProtection";
+import { isAwaitingFinalBackup } from "../../core/cluster/lifecycle/deletionProtection";
 import { isDefinitiveApiRejection, isNamespaceTerminatingError } from "../../../lib/kube/errors";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { ClusterStatusContext, ConditionFinding } from "../../core/run/status/facts";
-import type { FinalBackupWait } from "../../core/run/observedBackups";
+import type { ClusterStatusContext, ConditionFinding } from "../../core/reconciler/statusFacts";
+import type { FinalBackupWait } from "../../core/reconciler/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 import { isBackupFinished } from "./status";
 import { formatBackupNameTimestamp } from "./schedule";

@@ -26,7 +26,7 @@ import type {
   FinishedBackup,
   UnsupportedSnapshotStorage,
   BackupHistorySummary,
-} from "../../core/run/observedBackups";
+} from "../../core/reconciler/observedBackups";
 
 /** A schedule expects its cluster to have a successful backup that is newer than `sinceMs`. */
 export interface ScheduledBackupExpectation {

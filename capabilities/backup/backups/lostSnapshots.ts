@@ -11,7 +11,7 @@ import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
 import type { ControllerSettings } from "../../core/cluster/settings";
-import { getCreationMs } from "../../core/cluster/volumeProvisioning";
+import { getCreationMs } from "../../core/cluster/volumes/volumeProvisioning";
 import type { ObjectControllerDependencies } from "../../core/records/objectController";
 import { buildStoreOnlyJob } from "../jobs/jobs";
 import { ensureJob } from "../jobs/launch";

@@ -40,7 +40,7 @@ import {
 } from "./status";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 import { deleteBackupSnapshot } from "./snapshot";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 
 export interface BackupMonitorContext {
   readonly store: BackupRecordStore;

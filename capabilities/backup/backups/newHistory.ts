@@ -11,7 +11,7 @@ import {
 } from "../../../api/plan/recoverableBackups";
 import type { ArchiveState } from "../../../api/wire/archiveState";
 import { isStopRequested } from "../../core/cluster/cluster";
-import type { ClusterStatus } from "../../core/run/status/facts";
+import type { ClusterStatus } from "../../core/reconciler/statusFacts";
 import { isBackupFinished } from "./status";
 
 /** Limits the backups of a cluster whose history changes again and again. */

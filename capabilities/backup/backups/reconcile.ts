@@ -13,8 +13,8 @@ import {
   emitRecordEvent,
   writeRecordStatus,
 } from "../../core/records/store";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { startBackup, getBackupDeadlineMs, type BackupStartResult } from "./start";
 import { reconcileFinalBackup } from "./finalBackup";
 import { monitorBackup, rejectBackup, type BackupMonitorContext, type BackupProgress } from "./monitor";

@@ -4,8 +4,12 @@ import { getRecordStore, readOpenRecords } from "../../core/records/store";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { RbacPermission } from "../../../api/kinds/permissions";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../../core/run/reconciler";
-import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
+import type {
+  Reconciler,
+  SuspendedCluster,
+  SuspendedClusterDependencies,
+} from "../../core/reconciler/reconciler";
+import { REQUEUE_BLOCKED_MS } from "../../core/reconciler/requeueDelays";
 import { getBackupJobRef } from "./start";
 import { buildFinalBackupConditions, reconcileFinalBackup } from "./finalBackup";
 import { monitorBackup, rejectBackup } from "./monitor";

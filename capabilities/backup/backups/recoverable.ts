@@ -5,9 +5,13 @@ import {
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { FinishedBackup, BackupHistorySummary, ObservedArchiver } from "../../core/run/observedBackups";
+import type {
+  FinishedBackup,
+  BackupHistorySummary,
+  ObservedArchiver,
+} from "../../core/reconciler/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 
 const UNKNOWN: ConditionFinding = {

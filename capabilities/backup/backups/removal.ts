@@ -23,10 +23,10 @@ import type {
   ObjectControllerDefinition,
   ObjectControllerDependencies,
 } from "../../core/records/objectController";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { rememberRequest } from "../../core/records/requestHistory";
 import { removeRecordFinalizer } from "../../core/records/store";
-import type { ReconcileResult } from "../../core/run/queue";
+import type { ReconcileResult } from "../../core/queue/queue";
 import { ensureFullStop } from "../jobs/progress";
 import { getBackupJobRef } from "./start";
 import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type BackupJobInput } from "../jobs/jobs";

@@ -38,7 +38,7 @@ import {
   findScheduleStore,
   type ScheduleWait,
 } from "./schedule";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 
 type Schedule = MySQLBackupSchedule & KubeObject;
 

@@ -11,7 +11,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import type { TypedKubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { buildJobName } from "../jobs/jobs";
 import {
   findSnapshotClass,
@@ -20,8 +20,8 @@ import {
   type ReadyVolumeSnapshot,
   type VolumeSnapshot,
 } from "../jobs/snapshots";
-import type { UnsupportedSnapshotStorage } from "../../core/run/observedBackups";
-import { getProvisioner } from "../../core/cluster/volumeProvisioning";
+import type { UnsupportedSnapshotStorage } from "../../core/reconciler/observedBackups";
+import { getProvisioner } from "../../core/cluster/volumes/volumeProvisioning";
 
 export type VolumeSnapshotState =
   | { readonly is: "ready"; readonly snapshot: ReadyVolumeSnapshot }

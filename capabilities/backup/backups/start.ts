@@ -12,7 +12,7 @@ import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { isImageUpgradePending } from "../../core/cluster/instance";
 import { toObjectRef, type KubeObject, type OwnerReference } from "../../../lib/kube/objects";
 import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { overrideClusterImage } from "../jobs/cloning";
 import { ensureFullStop } from "../jobs/progress";
 import type { BackupRecordStore } from "./kind";
@@ -65,7 +65,7 @@ import {
   createBackupSnapshot,
   evaluateVolumeSnapshot,
 } from "./snapshot";
-import type { UnsupportedSnapshotStorage } from "../../core/run/observedBackups";
+import type { UnsupportedSnapshotStorage } from "../../core/reconciler/observedBackups";
 import { chooseBackupSource, findHealthyBackupSource, type BackupSourceMember } from "./source";
 
 /** Limits how long a hung backup can block those queued behind it. Progress extends it (jobs/deadline.ts). */

@@ -11,7 +11,7 @@ import { formatDuration, parseDurationMs } from "../../../api/kinds/duration";
 import type { MySQLBackup, MySQLBackupStatus } from "../../../api/kinds/mysqlbackup";
 import { formatQuantity } from "../../../api/kinds/quantity";
 import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
-import { computeBackoffMs } from "../../../lib/backoff";
+import { computeBackoffMs } from "../../../utils/backoff";
 import { ensureFullStop, formatJobProgress, type SuccessfulJobResult } from "../jobs/progress";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";

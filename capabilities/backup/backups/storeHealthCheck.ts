@@ -17,7 +17,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { formatQuantity } from "../../../api/kinds/quantity";
 import { formatStoreUrl } from "../../../api/kinds/storeLocation";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { toDefaultedCluster, type DefaultedCluster } from "../../core/cluster/cluster";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
@@ -28,7 +28,7 @@ import type {
   ObjectControllerDefinition,
   ObjectControllerDependencies,
 } from "../../core/records/objectController";
-import type { ReconcileResult } from "../../core/run/queue";
+import type { ReconcileResult } from "../../core/queue/queue";
 import { buildJobName, buildStoreOnlyJob, type BackupJobInput, type Job } from "../jobs/jobs";
 import { ensureJob, ensureJobDependencies, describeJobRejection, readJob, removeJob } from "../jobs/launch";
 import { observeJob } from "../jobs/observe";

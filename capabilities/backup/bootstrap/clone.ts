@@ -1,15 +1,15 @@
 /** Bootstraps a cluster by cloning the cluster in `bootstrap.clone`, or the one that it replicates from. */
 import { resourceNames } from "../../../api/kinds/names";
 import { planCloneJob } from "../jobs/cloning";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import {
   buildSourceCredentialsSecret,
   findReplicationSourceCluster,
   findLocalSourceCluster,
   resolveClusterReference,
   type SourceClusterLookup,
-} from "../../core/run/sourceCluster";
-import { deleteOwnedObject } from "../../core/run/ownedObject";
+} from "../../core/lookups/sourceCluster";
+import { deleteOwnedObject } from "../../core/reconciler/ownedObject";
 import { buildPeriodicRetryPolicy, type BootstrapPlanLookup } from "./firstVolume";
 
 export function findClusterToClone(context: ReconcileContext): Promise<SourceClusterLookup> {

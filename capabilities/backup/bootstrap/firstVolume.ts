@@ -23,13 +23,13 @@ import { describeJobRejection, removeJob } from "../jobs/launch";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { ensureFullStop } from "../jobs/progress";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import {
   stalledCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 export interface BootstrapJobPlan extends VolumeFilling {
   /** The prefix of an error message: `The restore failed`. */

@@ -18,21 +18,21 @@ import { parseProblemCount } from "../../../api/wire/migrationReport";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { SECRET_FILE_MODE } from "../../core/cluster/pods/security";
 import { mountReadOnly, type PodVolumes } from "../../core/cluster/pods/volumes";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../jobs/stores";
 import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
 import { findClusterBackupStore } from "../jobs/restoreSource";
 import type { KubeObject, Secret } from "../../../lib/kube/objects";
-import type { Reconciler } from "../../core/run/reconciler";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { resolveExternalSource } from "../../core/run/externalSource";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { resolveExternalSource } from "../../core/lookups/externalSource";
 import {
   falseCondition,
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import { bootstrapFirstVolume, getBootstrapError, type BootstrapPlanLookup } from "./firstVolume";
 import { selectSchemaAffectingOptions } from "./sqlOptions";
 

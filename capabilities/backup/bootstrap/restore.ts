@@ -28,9 +28,9 @@ import type { SuccessfulJobResult } from "../jobs/progress";
 import { findReadyVolumeSnapshot, READ_SNAPSHOT_PERMISSION } from "../jobs/snapshots";
 import { resolveRestoreSource } from "../jobs/restoreSource";
 import type { KubeObject } from "../../../lib/kube/objects";
-import type { Reconciler } from "../../core/run/reconciler";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { resolveCloneBootstrap, findClusterToClone, deleteCloneCredentials } from "./clone";
 import {
   buildBootstrapConditions,

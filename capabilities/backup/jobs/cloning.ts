@@ -7,7 +7,7 @@ import type { CloneJobConfig } from "../../../api/wire/clone";
 import { POD_PATHS } from "../../../api/wire/paths";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { mountReadOnly, buildSecretVolume, type PodVolumes } from "../../core/cluster/pods/volumes";
-import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../../core/run/sourceCluster";
+import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../../core/lookups/sourceCluster";
 
 export interface CloneJobPlan {
   readonly config: CloneJobConfig;

@@ -5,7 +5,11 @@
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KeyringConfig } from "../../../api/wire/backups";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { KEYRING_MEMORY_VOLUME, buildKeyringSecretVolumes, toKeyReference } from "../../core/cluster/keyring";
+import {
+  KEYRING_MEMORY_VOLUME,
+  buildKeyringSecretVolumes,
+  toKeyReference,
+} from "../../core/cluster/pods/keyring";
 import type { PodVolumes } from "../../core/cluster/pods/volumes";
 
 interface JobParts {

@@ -9,17 +9,17 @@ import { resourceNames } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { POD_PATHS } from "../../../api/wire/paths";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { buildDataClaimTemplate } from "../../core/cluster/dataClaim";
+import { buildDataClaimTemplate } from "../../core/cluster/volumes/dataClaim";
 import { withDefaultResourceLimits, buildMysqlResources } from "../../core/cluster/pods/resources";
 import {
   buildDataVolumeRequest,
   isClaimSuperseded,
   isUnboundClaim,
   readStorageEnvironment,
-} from "../../core/cluster/volumeProvisioning";
+} from "../../core/cluster/volumes/volumeProvisioning";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { buildClusterOwnerReference, type KubeObject, type KubeObjectRef } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { overrideClusterImage } from "./cloning";
 import { extendJobDeadline } from "./deadline";
 import {

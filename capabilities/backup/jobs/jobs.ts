@@ -5,7 +5,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { POD_ENV, POD_PATHS, REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { addKeyProviderToJob, selectKeyProvider } from "../../core/cluster/keyProvider";
+import { addKeyProviderToJob, selectKeyProvider } from "../../core/cluster/pods/keyProvider";
 import {
   buildPodTemplate,
   buildDownwardApiEnvVar,

@@ -16,7 +16,7 @@ import type { KubeClient } from "../../../lib/kube/port";
 import { getJobServiceAccountName, type Job, type BackupJobInput } from "./jobs";
 import { listStoreSecrets } from "./stores";
 import { findPodOwnedByJob } from "./jobState";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 
 type JobClient = Pick<KubeClient, "get" | "create" | "patch">;
 type LaunchInput = Pick<BackupJobInput, "name" | "namespace" | "store">;

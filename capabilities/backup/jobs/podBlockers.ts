@@ -2,7 +2,7 @@
  * Explains why a Job's pod is not created or does not start, quoting Kubernetes and adding a remedy. Rejected
  * pods and volumes are reported only in events, not to the Job's creator. Pure.
  */
-import { findPodProblem } from "../../core/cluster/podProblem";
+import { findPodProblem } from "../../core/cluster/pods/podProblem";
 import type { StoredKubeEvent } from "../../../lib/kube/events";
 import type { Pod } from "../../../lib/kube/objects";
 import type { Job } from "./jobs";

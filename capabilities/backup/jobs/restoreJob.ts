@@ -3,7 +3,7 @@ import type { PorpoiseResource } from "../../../api/kinds/object";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import type { RestoreJobConfig } from "../../../api/wire/backups";
 import type { OwnerReference } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { locateBackupEncryptionKey } from "./jobs";
 import { describeJobRejection } from "./launch";
 import type { ResolvedRestoreSource } from "./restoreSource";

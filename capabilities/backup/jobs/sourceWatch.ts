@@ -14,17 +14,17 @@ import { removeJob } from "./launch";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { buildPodTemplate } from "../../core/cluster/pods/pod";
 import type { PodVolumes } from "../../core/cluster/pods/volumes";
-import { mayOwnAny } from "../../core/run/cacheHints";
-import type { ReconcileContext } from "../../core/run/context";
-import { resolveExternalSource } from "../../core/run/externalSource";
-import type { ObservedClusterState } from "../../core/run/observed";
-import type { ClusterStatusChange } from "../../core/run/reconciler";
+import { mayOwnAny } from "../../core/reconciler/cacheHints";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { resolveExternalSource } from "../../core/lookups/externalSource";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import type { ClusterStatusChange } from "../../core/reconciler/reconciler";
 import {
   falseCondition,
   findClusterCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 const COMPONENT = "source-watch";
 export const SOURCE_WATCH_HOURS = 24;

@@ -18,7 +18,7 @@ import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
 import { toDefaultedCluster, type DefaultedCluster } from "../../core/cluster/cluster";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { PerObjectController, type ObjectControllerDependencies } from "../../core/records/objectController";
-import type { ReconcileResult } from "../../core/run/queue";
+import type { ReconcileResult } from "../../core/queue/queue";
 import { removeJob } from "../jobs/launch";
 import { advanceRestoreTest, getRestoreTestJobRef } from "./job";
 import { chooseBackupToTest } from "./recoveryPoint";

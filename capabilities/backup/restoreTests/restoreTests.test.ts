@@ -8,7 +8,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { SAMPLE_CONTROLLER_SETTINGS } from "../../../test/kit/controller/fakes";
 import { JobTestHarness } from "../../../test/kit/controller/jobHarness";
-import { registerRestoreTestMetrics } from "../../core/run/restoreTestMetrics";
+import { registerRestoreTestMetrics } from "../../core/metrics/restoreTestMetrics";
 import { selectBackupsToPrune } from "../backups/schedule";
 import { RestoreTestController } from "./controller";
 import { needsRestoreTestReconcile } from "./status";

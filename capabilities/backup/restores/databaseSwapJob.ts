@@ -12,7 +12,7 @@ import {
 } from "../jobs/jobs";
 import { ensureJobDependencies, ensureJob, readJob, removeJob } from "../jobs/launch";
 import { observeJob } from "../jobs/observe";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { ensureRestoreUser, mountRestoreUserSecret } from "./login";
 import { getRestoreJobOwner, catchJobRejection } from "../jobs/restoreJob";
 

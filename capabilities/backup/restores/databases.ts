@@ -26,7 +26,7 @@ import { ensureJob } from "../jobs/launch";
 import { ensureFullStop } from "../jobs/progress";
 import { findScratchStorageClass, buildScratchVolume } from "../jobs/scratch";
 import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { runDatabaseSwapStep, removeDatabaseSwapJob, checkDatabaseSwapStep } from "./databaseSwapJob";
 import {
   finishRestore,

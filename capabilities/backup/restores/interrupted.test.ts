@@ -12,7 +12,7 @@ import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/ki
 import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
-import { reconcileCluster } from "../../core/run/reconcile";
+import { reconcileCluster } from "../../core/loop/reconcile";
 import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
 import { sampleVariants } from "../../../test/kit/variants";
 

@@ -11,7 +11,7 @@ import { deriveRestoreId } from "../../../api/wire/stagingDatabases";
 import { mountReadOnly, buildSecretVolume, type PodVolumes } from "../../core/cluster/pods/volumes";
 import { BACKUP_POD_PATHS, buildJobName } from "../jobs/jobs";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { buildRestoreUserGrants } from "./loginGrants";
 import { getRestoreJobOwner } from "../jobs/restoreJob";
 

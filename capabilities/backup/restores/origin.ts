@@ -7,7 +7,7 @@ import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlback
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { KubeObject } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 
 const CLUSTER_ID_PATTERN = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 

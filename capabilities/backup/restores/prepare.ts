@@ -10,8 +10,8 @@ import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { formatStoreUrl } from "../../../api/kinds/storeLocation";
-import { parseNamespacedClusterName } from "../../core/run/siteClients";
-import { findReplicationSourceCluster, findLocalSourceCluster } from "../../core/run/sourceCluster";
+import { parseNamespacedClusterName } from "../../core/lookups/siteClients";
+import { findReplicationSourceCluster, findLocalSourceCluster } from "../../core/lookups/sourceCluster";
 import {
   RESTORE_JOB_RESOURCES,
   RESTORE_JOB_DEADLINE_SECONDS,
@@ -35,7 +35,7 @@ import {
 } from "../jobs/restoreSource";
 import { resolveClusterForMember } from "../../core/cluster/cluster";
 import type { PodVolumes } from "../../core/cluster/pods/volumes";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { planCloneJob, overrideClusterImage, type CloneJobPlan } from "../jobs/cloning";
 import { isPodSchedulable } from "../jobs/podBlockers";
 import { findVolumeNodeConflict } from "./volumeNodeConflict";

@@ -5,7 +5,7 @@
 import { agentKeepsAccountsOnRestore } from "../../../api/wire/earlierReleases";
 import { randomUUID } from "node:crypto";
 import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../../api/wire/restore";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
 import { getAgentAddress } from "../../../lib/agentClient/client";
@@ -16,10 +16,10 @@ import {
   emitRecordEvent,
   writeRecordStatus,
 } from "../../core/records/store";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { describePendingDisruption } from "../../core/run/pendingEffects";
-import { describeScalingWait } from "../../core/run/status/scaling";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { describePendingDisruption } from "../../core/reconciler/pendingEffects";
+import { describeScalingWait } from "../../core/status/scaling";
 import { ensureFullStop } from "../jobs/progress";
 import { chooseRestoreInstance } from "./chooseInstance";
 import {

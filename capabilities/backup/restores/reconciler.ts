@@ -10,8 +10,12 @@ import type { KubeClient } from "../../../lib/kube/port";
 import { OpenRecordIndex } from "../../core/records/openRecords";
 import { getRecordStore, getRecordStoreFromContext, readOpenRecords } from "../../core/records/store";
 import { resyncRecords } from "../../core/records/resync";
-import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../../core/run/reconciler";
-import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
+import type {
+  Reconciler,
+  SuspendedCluster,
+  SuspendedClusterDependencies,
+} from "../../core/reconciler/reconciler";
+import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../../core/reconciler/requeueDelays";
 import { isDatabaseRestore } from "./databases";
 import { finishRestore, recordRestoreWait, releaseDeletedRestore } from "./report";
 import {

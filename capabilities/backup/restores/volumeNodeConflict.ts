@@ -5,9 +5,9 @@
 import type { V1NodeSelector } from "@kubernetes/client-node";
 import { unlessForbidden } from "../../../lib/kube/errors";
 import type { KubeObject } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
-import { listNodes, readVolumeAffinity } from "../../core/run/preflight/scheduling";
-import { matchesNode } from "../../core/run/preflight/selectors";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { listNodes, readVolumeAffinity } from "../../core/restarts/preflight/scheduling";
+import { matchesNode } from "../../core/restarts/preflight/selectors";
 import type { Job } from "../jobs/jobs";
 import type { ResolvedBackupStore } from "../jobs/stores";
 

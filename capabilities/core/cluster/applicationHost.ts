@@ -10,7 +10,7 @@ import { findForeignObject } from "../../../lib/kube/foreign";
 import { buildClusterOwnerReference, type KubeObject, type Secret } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import type { DefaultedCluster } from "./cluster";
-import { decodeSecretValue } from "./secrets";
+import { decodeSecretValue } from "./secrets/secrets";
 import type { ControllerSettings } from "./settings";
 import type { KubeObjectCache } from "../../../lib/kube/cache";
 

@@ -4,8 +4,8 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MemberGroupName, MemberKind } from "../../../api/kinds/members";
 import type { PersistentApiRejection } from "../../../lib/kube/errors";
 import type { StatefulSet } from "../../../lib/kube/objects";
-import type { PodProblem } from "./podProblem";
-import type { PendingPodResize } from "./podResize";
+import type { PodProblem } from "./pods/podProblem";
+import type { PendingPodResize } from "./pods/podResize";
 
 export interface StatefulSetUpdate {
   readonly stored: StatefulSet;

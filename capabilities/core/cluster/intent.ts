@@ -3,7 +3,7 @@ import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { bootstrapsWithData } from "../../../api/kinds/bootstrap";
 import type { ClusterIntent, DesiredMember } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { getPreUpgradeOptions } from "./cleanShutdown";
+import { getPreUpgradeOptions } from "./lifecycle/cleanShutdown";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { readFencedInstances } from "../../../api/kinds/fences";
@@ -17,9 +17,9 @@ import { deriveLogOutputSettings } from "../../../api/plan/logs";
 import { buildProxyPoolIntent } from "../../../api/plan/proxyPool";
 import { computeOnlineOptions } from "../../../api/plan/state";
 import { resolveClusterForGroup, isStopRequested, type DefaultedCluster } from "./cluster";
-import { isAwaitingFinalArchive } from "./finalArchive";
+import { isAwaitingFinalArchive } from "./lifecycle/finalArchive";
 import type { ObservedInstance } from "./instance";
-import { getUsableMemoryBytes } from "./podResize";
+import { getUsableMemoryBytes } from "./pods/podResize";
 
 /**
  * Returns the creation time in Unix ms. It distinguishes a recreated object, whose generation restarts at 1.

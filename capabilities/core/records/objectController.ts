@@ -7,8 +7,8 @@ import { isUnknownKindError, isForbiddenError } from "../../../lib/kube/errors";
 import { type ControllerLogger } from "../../../lib/kube/log";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
-import { WorkQueue, type ReconcileResult } from "../run/queue";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { WorkQueue, type ReconcileResult } from "../queue/queue";
+import { getErrorMessage } from "../../../utils/errorMessage";
 
 /** Failures are retried with a backoff from 5 s to 10 min. */
 const QUEUE = { parallel: 4, ofNamespace: 2, baseMs: 5_000, maxMs: 600_000 } as const;

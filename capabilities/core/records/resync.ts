@@ -9,7 +9,7 @@ import { listDisallowedRecords, confirmNamespaceDenial } from "./namespaceDenial
 import type { OpenRecordIndex } from "./openRecords";
 import type { ClusterRecordStore } from "./store";
 import type { KubeClient } from "../../../lib/kube/port";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { ensureRecordAnnotation, needsRecordAnnotation } from "./recreated";
 
 const MAX_EXPIRED_PER_RESYNC = 100;

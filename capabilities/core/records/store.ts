@@ -12,7 +12,7 @@ import {
   type KubernetesMetadata,
 } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
-import type { ReconcileContext } from "../run/context";
+import type { ReconcileContext } from "../reconciler/context";
 import type { ClusterRecordResource } from "./kind";
 import {
   getRecordClusterKey,

@@ -8,7 +8,7 @@ import {
   joinInstanceNames,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 const ZONE = "topology.kubernetes.io/zone";
 

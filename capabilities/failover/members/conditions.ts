@@ -13,15 +13,15 @@ import {
   evaluateConditionUnlessStopped,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import {
   describeRestarts,
   isOnlyRestarting,
   isUnavailableForRestart,
   listRestartingInstances,
-} from "../../core/run/status/plannedRestarts";
-import { describeInstanceStates } from "../../core/run/status/progress";
-import { isClusterStarting, describeClusterStart } from "../../core/run/status/stopped";
+} from "../../core/status/plannedRestarts";
+import { describeInstanceStates } from "../../core/status/progress";
+import { isClusterStarting, describeClusterStart } from "../../core/status/stopped";
 import { describeMemberErrors } from "./cause";
 import { buildKeyringConditions } from "./keyring";
 import { buildDataLostConditions, areAllVolumesEmpty, isQuorumLostToEmptyVolumes } from "./dataLoss";
@@ -33,12 +33,12 @@ import { describeSlowFailover } from "./slowFailover";
 import { assessVoterCapacity } from "./voterCapacity";
 import { buildStartupConditions } from "./startup";
 import { buildSingleZoneCondition, buildZoneWaitCondition } from "./zones";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import {
   describeCertificateMismatch,
   findSecretBlockingQuorum,
   isQuorumHiddenByCertificates,
-} from "../../core/run/status/certificateMismatch";
+} from "../../core/status/certificateMismatch";
 
 export function buildMemberConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   return [

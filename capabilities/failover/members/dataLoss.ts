@@ -11,7 +11,7 @@ import {
   stalledCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 /** Every voter responds and none has ever voted, although the cluster had a primary. */
 export function areAllVolumesEmpty({ initialised, members, observed }: ClusterStatusContext): boolean {

@@ -7,7 +7,7 @@ import {
   joinInstanceNames,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 /** A condition is left out while no agent can vouch for it. */
 export function buildDataSafetyConditions({

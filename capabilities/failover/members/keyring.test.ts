@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { KeyringStatus, MemberStatus } from "../../../api/wire/memberStatus";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
-import type { ClusterStatusContext } from "../../core/run/status/facts";
+import type { ClusterStatusContext } from "../../core/reconciler/statusFacts";
 import { describeMemberErrors } from "./cause";
 import { buildKeyringConditions } from "./keyring";
 

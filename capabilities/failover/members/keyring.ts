@@ -4,7 +4,7 @@ import {
   stalledCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 export function buildKeyringConditions({
   cluster,

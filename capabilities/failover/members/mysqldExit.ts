@@ -3,14 +3,14 @@ import type { ClusterEvent } from "../../../api/kinds/events";
 import { recommendMemoryOptions } from "../../../api/plan/connectionMemoryLimit";
 import { OUT_OF_MEMORY_EXIT } from "../../../api/wire/startFailure";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import type { ClusterStatusChange } from "../../core/run/reconciler";
+import type { ClusterStatusChange } from "../../core/reconciler/reconciler";
 import {
   joinInstanceNames,
   stalledCondition,
   type ClusterStatus,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 type LastExit = NonNullable<ClusterStatus["members"]>[number]["lastEnd"];
 

@@ -6,7 +6,7 @@ import {
   mayOmitEarlierElections,
 } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
-import type { ClusterStatus, ClusterStatusContext } from "../../core/run/status/facts";
+import type { ClusterStatus, ClusterStatusContext } from "../../core/reconciler/statusFacts";
 
 type WriteOutage = Pick<NonNullable<ClusterStatus["lastFailover"]>, "reason" | "outage" | "outageIsMinimum">;
 

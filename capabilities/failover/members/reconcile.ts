@@ -3,7 +3,7 @@ import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import {
   AgentCertificateError,
   getAgentAddress,
@@ -11,8 +11,8 @@ import {
 } from "../../../lib/agentClient/client";
 import { buildAgentIntent, hasOutdatedIntent, buildMemberOnlineConfig } from "../../core/cluster/intent";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { findStopBlocker } from "../../core/cluster/stopOrder";
-import type { ObservedClusterState } from "../../core/run/observed";
+import { findStopBlocker } from "../../core/cluster/lifecycle/stopOrder";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 
 /** The cache is cleared at this size, which discards the entries of deleted pods. */
 const MAX_CACHED_INTENTS = 10_000;

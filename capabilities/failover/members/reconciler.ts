@@ -1,8 +1,8 @@
 /** Observes the members through their agents. */
 import type { ClusterEvent } from "../../../api/kinds/events";
-import type { ClusterStatusChange, Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
-import { findClusterCondition } from "../../core/run/status/facts";
+import type { ClusterStatusChange, Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
+import { findClusterCondition } from "../../core/reconciler/statusFacts";
 import { buildMemberConditions } from "./conditions";
 import { buildRootBlockerConditions } from "./rootBlocker";
 import { buildDataSafetyConditions } from "./dataSafety";

@@ -1,10 +1,10 @@
 /** Derives LocksGranted from the agents' reports. */
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import {
   falseCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 /** The condition is present only while it is False, because older agents cannot vouch for the opposite. */
 export function buildRootBlockerConditions({

@@ -1,6 +1,6 @@
 /** Warns when replication lag would make a failover slow. */
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import type { ClusterStatusContext } from "../../core/run/status/facts";
+import type { ClusterStatusContext } from "../../core/reconciler/statusFacts";
 import { assessVoterCapacity } from "./voterCapacity";
 
 /** More lag would at least double a failover. The limit does not depend on how stale reads may be. */

@@ -10,7 +10,7 @@ import {
   evaluateConditionUnlessStopped,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import { describeMemberErrors } from "./cause";
 
 export function buildStartupConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {

@@ -4,12 +4,12 @@ import { belongsToAnotherCluster } from "../../core/cluster/intent";
 import { describeInstanceState, getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
 import { getHighestTerm } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
-import type { ClusterStatusContext, ClusterStatus } from "../../core/run/status/facts";
+import type { ClusterStatusContext, ClusterStatus } from "../../core/reconciler/statusFacts";
 import {
   describeRestartStage,
   getRestartingSince,
   listRestartingInstances,
-} from "../../core/run/status/plannedRestarts";
+} from "../../core/status/plannedRestarts";
 import { getLastMysqldExit } from "./mysqldExit";
 import { getLastSwitchover, getUnavailableSince, measureWriteOutage } from "./outage";
 import { describeLostMember, getUnresponsiveSince } from "./unresponsive";

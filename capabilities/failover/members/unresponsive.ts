@@ -5,7 +5,7 @@ import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { listExtraVolumes } from "../../../api/plan/extraVolumes";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { ClusterStatusContext } from "../../core/run/status/facts";
+import type { ClusterStatusContext } from "../../core/reconciler/statusFacts";
 import type { ObservedInstance } from "../../core/cluster/instance";
 
 /** Long enough for a pod to be rescheduled, an image to be pulled or a node to reboot. */

@@ -5,7 +5,7 @@
 import { getInstanceName } from "../../../api/kinds/names";
 import type { MemberStatus, MysqldState, PeerStatus } from "../../../api/wire/memberStatus";
 import type { ClusterMembers } from "../../core/cluster/members/members";
-import type { ClusterStatusContext } from "../../core/run/status/facts";
+import type { ClusterStatusContext } from "../../core/reconciler/statusFacts";
 
 export interface VoterCapacity {
   /** The number of voters that respond, can vote and, unless they are witnesses, can acknowledge commits. */

@@ -4,7 +4,7 @@ import {
   falseCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 const MESSAGE_BY_STATE: Readonly<
   Record<ZoneDurabilityStatus["is"], (members: string, own: string) => string>

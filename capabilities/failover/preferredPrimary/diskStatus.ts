@@ -6,7 +6,7 @@ import {
   type ClusterStatus,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 /** The limit in the CRD schema. */
 const MAX_RECORDS = 16;

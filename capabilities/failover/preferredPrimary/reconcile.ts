@@ -3,15 +3,15 @@ import { listDeclaredMembers, INSTANCES_GROUP } from "../../../api/kinds/members
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { getInstanceWeight } from "../../../api/plan/groups";
 import { isAnyWindowOpen } from "../../../api/plan/windows";
 import { getAgentAddress } from "../../../lib/agentClient/client";
 import { wasElectedInNextTerm } from "../../core/cluster/members/leadership";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { describePendingDisruption } from "../../core/run/pendingEffects";
-import { describeScalingWait, isRollingRestartActive } from "../../core/run/status/scaling";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { describePendingDisruption } from "../../core/reconciler/pendingEffects";
+import { describeScalingWait, isRollingRestartActive } from "../../core/status/scaling";
 import { decidePreferredPrimaryStep, type WeightedVoter } from "./decide";
 import { decideSlowDiskStep, findSlowDiskFailbackWait } from "./slowDisk";
 

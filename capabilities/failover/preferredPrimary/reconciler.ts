@@ -1,6 +1,6 @@
 import { MYSQLOPERATION_KIND } from "../../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { Reconciler } from "../../core/run/reconciler";
+import type { Reconciler } from "../../core/reconciler/reconciler";
 import { buildDiskResponsiveConditions, buildSlowDiskStatus } from "./diskStatus";
 import { reconcilePreferredPrimary } from "./reconcile";
 

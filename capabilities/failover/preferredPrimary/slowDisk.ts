@@ -6,7 +6,7 @@
 import type { DiskProbeStatus, DiskThroughput } from "../../../api/wire/diskProbe";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { getTenure, isCurrentTenure } from "../../core/cluster/members/leadership";
-import type { ClusterStatus } from "../../core/run/status/facts";
+import type { ClusterStatus } from "../../core/reconciler/statusFacts";
 
 export type SlowDiskRecord = NonNullable<ClusterStatus["slowDisks"]>[number];
 

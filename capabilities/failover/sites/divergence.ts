@@ -10,10 +10,10 @@ import {
   subtractGtidSet,
 } from "../../../api/mysql/gtid";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { formatCount } from "../../../lib/formatCount";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import type { SitePrimaryClient } from "../../core/run/siteClients";
+import { formatCount } from "../../../utils/formatCount";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { findPeerSiteLeader } from "./peer";
 
 const MAX_GTID_TEXT_LENGTH = 200;

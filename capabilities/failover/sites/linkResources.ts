@@ -22,7 +22,7 @@ import {
 import { buildStoreConfig, buildStoreVolumes, type ResolvedBackupStore } from "../../backup/jobs/stores";
 import { addStoreVolumeAffinity } from "../../backup/jobs/sameNode";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { addKeyProvider, selectKeyProvider } from "../../core/cluster/keyProvider";
+import { addKeyProvider, selectKeyProvider } from "../../core/cluster/pods/keyProvider";
 import { buildPodTemplate, buildLostNodeTolerations } from "../../core/cluster/pods/pod";
 import {
   buildAnnotationVolumeItem,
@@ -32,8 +32,8 @@ import {
   type PodVolumes,
 } from "../../core/cluster/pods/volumes";
 import type { ControllerSettings } from "../../core/cluster/settings";
-import type { ReconcileContext } from "../../core/run/context";
-import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../../core/run/sourceCluster";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../../core/lookups/sourceCluster";
 
 export const LINK_COMPONENT_LABEL = "link";
 const GRACE_SECONDS = 5;

@@ -1,6 +1,6 @@
 /** Reaches the leader of the cluster that this one replicates from. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import {
   buildClusterRef,
   createRemotePrimaryClient,
@@ -8,7 +8,7 @@ import {
   createOwnPrimaryClient,
   parseNamespacedClusterName,
   type SitePrimaryClient,
-} from "../../core/run/siteClients";
+} from "../../core/lookups/siteClients";
 
 /** Returns undefined if that cluster has no primary, has not consented, or is known only by its archive. */
 export async function findPeerSiteLeader(

@@ -16,17 +16,17 @@ import { copyStoreSecrets } from "../../backup/jobs/launch";
 import { resolveBackupStore } from "../../backup/jobs/stores";
 import { findClusterBackupStore } from "../../backup/jobs/restoreSource";
 import { isStopRequested } from "../../core/cluster/cluster";
-import type { ReconcileContext } from "../../core/run/context";
-import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
-import type { NamespacedClusterName } from "../../core/run/siteClients";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/reconciler/observed";
+import type { NamespacedClusterName } from "../../core/lookups/siteClients";
 import {
   buildSourceCredentialsSecret,
   findRemoteSourceCluster,
   findLocalSourceCluster,
   type ResolvedSourceCluster,
-} from "../../core/run/sourceCluster";
-import { resolveExternalSource } from "../../core/run/externalSource";
-import { readOwnedObject, deleteOwnedObject } from "../../core/run/ownedObject";
+} from "../../core/lookups/sourceCluster";
+import { resolveExternalSource } from "../../core/lookups/externalSource";
+import { readOwnedObject, deleteOwnedObject } from "../../core/reconciler/ownedObject";
 import {
   buildReplicationLinkDeployment,
   buildReplicationLinkService,
@@ -34,7 +34,7 @@ import {
   type ReplicationLinkSource,
 } from "./linkResources";
 import { readLocalPeerCluster, findReplicationSourceBlocker } from "./sourceCluster";
-import { mayOwnObject } from "../../core/run/cacheHints";
+import { mayOwnObject } from "../../core/reconciler/cacheHints";
 
 const buildLinkRefs = (clusterName: string) => ({
   deployment: { apiVersion: "apps/v1", kind: "Deployment", name: resourceNames.link(clusterName) },

@@ -6,14 +6,14 @@ import { findSwitchoverDenial } from "../../../api/kinds/access";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import {
   buildClusterRef,
   createPeerPrimaryClient,
   createOwnPrimaryClient,
   type NamespacedClusterName,
-} from "../../core/run/siteClients";
+} from "../../core/lookups/siteClients";
 import { checkSiteDivergence } from "./divergence";
 import { reconcileRemoteSite } from "./remoteSite";
 import { switchOverSites, describeIncompleteSiteSwitchover } from "./siteSwitchover";

@@ -3,8 +3,8 @@ import { MYSQLRESTORE_KIND } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
 import { SERVICE_DEFINITIONS } from "../../../api/plan/services";
-import type { Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
 import { reconcileReplicationLink } from "./reconcileLink";
 import { reconcileSiteRole } from "./reconcileRole";
 import {

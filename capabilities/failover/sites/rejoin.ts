@@ -1,13 +1,13 @@
 /** Rejoins a cluster that a forced promotion deposed, as soon as both clusters have a primary. */
 import { readForcedDemotion } from "../../../api/kinds/deposed";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { KubeObject } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import {
   buildClusterRef,
   createRemotePrimaryClient,
@@ -15,7 +15,7 @@ import {
   createOwnPrimaryClient,
   parseNamespacedClusterName,
   type SitePrimaryClient,
-} from "../../core/run/siteClients";
+} from "../../core/lookups/siteClients";
 import { listUnreadyInstances, advanceSiteRejoin, type WriterSite } from "./rejoinProtocol";
 
 export async function rejoinDeposedCluster(

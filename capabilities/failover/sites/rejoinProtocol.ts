@@ -1,12 +1,12 @@
 /**
- * One round of rejoining a deposed cluster as a replica (agent/site/failback.ts). Its leader receives the
+ * One round of rejoining a deposed cluster as a replica (agent/replicaCluster/failback.ts). Its leader receives the
  * writer's GTID set, and the writer marks the discarded transactions as executed so that it never replicates
  * them. Every request is idempotent, and a round may be interrupted at any point.
  */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
-import { formatCount } from "../../../lib/formatCount";
-import type { SitePrimaryClient } from "../../core/run/siteClients";
+import { formatCount } from "../../../utils/formatCount";
+import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { MARK_GTIDS_TIMEOUT_MS } from "./siteSwitchover";
 
 export interface RejoiningSite {

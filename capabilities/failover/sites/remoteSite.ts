@@ -1,20 +1,20 @@
 /**
  * Coordinates with a site in another Kubernetes cluster, which has its own controller. Each controller
  * instructs only its own leader, based on what that leader reads from the other site's primary
- * (agent/site/remoteCluster.ts).
+ * (agent/replicaCluster/remoteCluster.ts).
  */
 import { formatForcedDemotion } from "../../../api/kinds/deposed";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { PROMOTION_REQUEST_TTL_MS, type SiteReplicationStatus } from "../../../api/wire/site";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import {
   buildClusterRef,
   createRemotePrimaryClient,
   createOwnPrimaryClient,
   type SitePrimaryClient,
-} from "../../core/run/siteClients";
+} from "../../core/lookups/siteClients";
 import { listUnreadyInstances, markDiscardedGtidsExecuted } from "./rejoinProtocol";
 import { switchOverSites, describeIncompleteSiteSwitchover } from "./siteSwitchover";
 

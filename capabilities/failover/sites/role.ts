@@ -1,6 +1,6 @@
 /** Establishes a cluster's role from the other site's data, and records it for pods that start later. */
 import { formatForcedDemotion } from "../../../api/kinds/deposed";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { formatWriterEpoch, readMinimumWriterEpoch, readForcedTakeover } from "../../../api/kinds/siteRole";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -9,9 +9,9 @@ import {
   type DemotionNotice,
   type SiteReplicationStatus,
 } from "../../../api/wire/site";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { buildClusterRef, createOwnPrimaryClient } from "../../core/run/siteClients";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { buildClusterRef, createOwnPrimaryClient } from "../../core/lookups/siteClients";
 import { decideSiteRole } from "./decideRole";
 import { findPeerSiteLeader } from "./peer";
 

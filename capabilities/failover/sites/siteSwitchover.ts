@@ -1,12 +1,12 @@
 /**
  * Switches the writer role from one cluster to another. No step leaves two writers
- * (agent/site/interleavings.test.ts), and the controller may exit after any step. Until the site row names
+ * (agent/replicaCluster/interleavings.test.ts), and the controller may exit after any step. Until the site row names
  * the new writer, the old writer reopens automatically. After that, the new writer opens automatically.
  */
 import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../../api/mysql/gtid";
-import { getErrorMessage } from "../../../lib/errorMessage";
-import { formatCount } from "../../../lib/formatCount";
-import type { SitePrimaryClient } from "../../core/run/siteClients";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { formatCount } from "../../../utils/formatCount";
+import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { findSiteDivergence } from "./divergence";
 
 export type SiteSwitchoverResult =

@@ -1,7 +1,7 @@
 /** Tests the switchover between sites and the rejoining of a deposed site. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { WriterRoleResponse, WriterRoleRequest, SiteReplicationStatus } from "../../../api/wire/site";
-import type { SitePrimaryClient } from "../../core/run/siteClients";
+import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { advanceSiteRejoin } from "./rejoinProtocol";
 import { switchOverSites } from "./siteSwitchover";
 

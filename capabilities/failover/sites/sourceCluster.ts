@@ -3,8 +3,8 @@ import { readForcedDemotion } from "../../../api/kinds/deposed";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../../api/kinds/externalSource";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { parseNamespacedClusterName, type NamespacedClusterName } from "../../core/run/siteClients";
-import { resolveClusterReference } from "../../core/run/sourceCluster";
+import { parseNamespacedClusterName, type NamespacedClusterName } from "../../core/lookups/siteClients";
+import { resolveClusterReference } from "../../core/lookups/sourceCluster";
 
 /**
  * Returns the cluster that deposed this one, or else the one in the spec. Falls back to the status while a

@@ -9,7 +9,7 @@ import {
 import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
 import { countGtids, parseGtidSet, subtractGtidSet } from "../../../api/mysql/gtid";
 import type { SiteReplicationStatus } from "../../../api/wire/site";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { getMaxReplicaLagMs } from "../../core/cluster/cluster";
 import {
   falseCondition,
@@ -17,7 +17,7 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
   type ClusterStatus,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 type ReplicaOfStatus = NonNullable<ClusterStatus["replicaOf"]>;
 

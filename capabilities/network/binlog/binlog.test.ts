@@ -10,7 +10,7 @@ import {
   expectToMatchGoldenFile,
   SAMPLE_CONTROLLER_SETTINGS,
 } from "../../../test/kit/controller/fakes";
-import { decodeSecretValue } from "../../core/cluster/secrets";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { buildBinlogGatewayDeployment } from "./deployment";
 
 const clients = [{ podSelector: { matchLabels: { app: "debezium" } } }];

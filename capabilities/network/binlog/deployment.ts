@@ -12,7 +12,7 @@ import {
 import { POD_PATHS } from "../../../api/wire/paths";
 import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
-import { buildDisruptionBudget, type DisruptionBudget } from "../../core/cluster/disruptionBudget";
+import { buildDisruptionBudget, type DisruptionBudget } from "../../core/cluster/pods/disruptionBudget";
 import {
   buildLostNodeTolerations,
   buildPodTemplate,

@@ -6,17 +6,17 @@ import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
 import { hasBinlogService } from "../../../api/plan/services";
 import { buildBinlogGatewaySelector } from "../../../api/wire/binlogGateway";
 import type { Pod, TypedKubeObject } from "../../../lib/kube/objects";
-import { DISRUPTION_BUDGET_TYPE } from "../../core/cluster/disruptionBudget";
-import { findPodProblem } from "../../core/cluster/podProblem";
-import { buildSecret, decodeSecretValue } from "../../core/cluster/secrets";
-import type { ReconcileContext } from "../../core/run/context";
-import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
-import { deleteOwnedObject, readOwnedObject } from "../../core/run/ownedObject";
-import type { Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
-import { getSourceEndpoint } from "../../core/run/sourceCluster";
+import { DISRUPTION_BUDGET_TYPE } from "../../core/cluster/pods/disruptionBudget";
+import { findPodProblem } from "../../core/cluster/pods/podProblem";
+import { buildSecret, decodeSecretValue } from "../../core/cluster/secrets/secrets";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/reconciler/observed";
+import { deleteOwnedObject, readOwnedObject } from "../../core/reconciler/ownedObject";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
+import { getSourceEndpoint } from "../../core/lookups/sourceCluster";
 import { buildBinlogGatewayBudget, buildBinlogGatewayDeployment } from "./deployment";
-import { mayOwnObject } from "../../core/run/cacheHints";
+import { mayOwnObject } from "../../core/reconciler/cacheHints";
 
 export const binlogGatewayReconciler: Reconciler = {
   name: "binlog",

@@ -15,7 +15,7 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
 import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
-import type { ClusterLocation } from "../../core/run/context";
+import type { ClusterLocation } from "../../core/reconciler/context";
 
 const controllerPeer: V1NetworkPolicyPeer = {
   namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": CONTROLLER_PODS.namespace } },

@@ -6,17 +6,17 @@ import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
 import { hasBinlogService } from "../../../api/plan/services";
 import { buildBinlogGatewaySelector } from "../../../api/wire/binlogGateway";
-import type { Reconciler } from "../../core/run/reconciler";
-import { getClusterLocation, type ReconcileContext } from "../../core/run/context";
-import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
-import { deleteOwnedObject } from "../../core/run/ownedObject";
-import { areProxiesEnabledOrPresent } from "../../core/run/proxies";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { getClusterLocation, type ReconcileContext } from "../../core/reconciler/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/reconciler/observed";
+import { deleteOwnedObject } from "../../core/reconciler/ownedObject";
+import { areProxiesEnabledOrPresent } from "../../core/lookups/proxies";
 import {
   buildBinlogGatewayNetworkPolicy,
   buildInstanceNetworkPolicy,
   buildProxyNetworkPolicy,
 } from "./policy";
-import { mayOwnObject } from "../../core/run/cacheHints";
+import { mayOwnObject } from "../../core/reconciler/cacheHints";
 
 export const networkPolicyReconciler: Reconciler = {
   name: "network",

@@ -4,8 +4,8 @@
  * survive a quorum recovery, but not an in-place restore, which therefore needs no new pods. Pure.
  */
 import { ANNOTATION } from "../../../api/kinds/labels";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ProxyWorkload } from "../../core/run/proxies";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ProxyWorkload } from "../../core/lookups/proxies";
 
 export function chooseProxyClusterId(
   { clusterId, formerClusterIds, observed }: ReconcileContext,

@@ -1,6 +1,6 @@
 /** Builds the DaemonSet of `placement: perNode` (docs/adr/0089). Pure. */
 import type { ControllerSettings } from "../../core/cluster/settings";
-import type { ProxyDaemonSet } from "../../core/run/proxies";
+import type { ProxyDaemonSet } from "../../core/lookups/proxies";
 import { buildProxyWorkloadFields } from "./deployment";
 import type { ProxyDeploymentInput } from "./kind";
 

@@ -22,7 +22,7 @@ import {
   type BundleContainerDefinition,
   type UserPodOptions,
 } from "../../core/cluster/pods/pod";
-import { buildProxyPodLabels, PROXY_COMPONENT } from "../../core/run/proxyPods";
+import { buildProxyPodLabels, PROXY_COMPONENT } from "../../core/lookups/proxyPods";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { PROXY_SIDECAR_NAME, type ProxySpec, type ProxyDeploymentInput, type ProxyKind } from "./kind";
 

@@ -4,10 +4,10 @@
  */
 import { toCanonicalJson } from "../../../api/kinds/sortedJson";
 import { unlessForbidden } from "../../../lib/kube/errors";
-import type { ReconcileContext } from "../../core/run/context";
-import { filterNodes } from "../../core/run/preflight/nodeFit";
-import { listNodes } from "../../core/run/preflight/scheduling";
-import type { ProxyWorkload } from "../../core/run/proxies";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { filterNodes } from "../../core/restarts/preflight/nodeFit";
+import { listNodes } from "../../core/restarts/preflight/scheduling";
+import type { ProxyWorkload } from "../../core/lookups/proxies";
 
 function getNodeSelection({ spec }: ProxyWorkload) {
   const { nodeSelector, affinity, tolerations = [] } = spec?.template.spec ?? {};

@@ -3,8 +3,8 @@ import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject, Pod, TypedKubeObject } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
-import type { ProxyDaemonSet, ProxyDeployment } from "../../core/run/proxies";
-import { buildProxyPodLabels, countNodesWithReadyProxy } from "../../core/run/proxyPods";
+import type { ProxyDaemonSet, ProxyDeployment } from "../../core/lookups/proxies";
+import { buildProxyPodLabels, countNodesWithReadyProxy } from "../../core/lookups/proxyPods";
 import { PROXY_REMOVAL_DELAY_MS } from "./reconcile";
 
 const SHARED = { proxy: { type: "haproxy" } } as const;

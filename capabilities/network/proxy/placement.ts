@@ -6,8 +6,8 @@ import { hasPerNodeProxies } from "../../../api/plan/proxyPlacement";
 import { DEFAULT_PROXY_INSTANCES } from "../../../api/plan/proxyPool";
 import type { Pod } from "../../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
-import type { ProxyWorkloads } from "../../core/run/proxies";
-import { countNodesWithReadyProxy, hasReadyProxyOnEveryNode } from "../../core/run/proxyPods";
+import type { ProxyWorkloads } from "../../core/lookups/proxies";
+import { countNodesWithReadyProxy, hasReadyProxyOnEveryNode } from "../../core/lookups/proxyPods";
 
 export interface ProxyPlacementPlan {
   /** The number of proxies that the requested placement should have, and how many of them are ready. */

@@ -8,7 +8,7 @@ import {
   SAMPLE_CONTROLLER_SETTINGS,
 } from "../../../test/kit/controller/fakes";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
-import { CLIENT_CA_BUNDLE_KEY } from "../../core/cluster/clientCaBundle";
+import { CLIENT_CA_BUNDLE_KEY } from "../../core/cluster/secrets/clientCaBundle";
 import { buildProxyDisruptionBudget, buildProxyDeployment, type Deployment } from "./deployment";
 import { buildHaproxyConfig, parseHaproxyConfigError } from "./haproxy/config";
 import type { ProxySpec } from "./kind";

@@ -7,13 +7,13 @@ import { resourceNames } from "../../../api/kinds/names";
 import { hasPerNodeProxies } from "../../../api/plan/proxyPlacement";
 import type { ForeignObject } from "../../../lib/kube/foreign";
 import type { Pod, Secret, TypedKubeObject } from "../../../lib/kube/objects";
-import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../../core/cluster/clientCaBundle";
-import { DISRUPTION_BUDGET_TYPE } from "../../core/cluster/disruptionBudget";
-import { findPodProblem } from "../../core/cluster/podProblem";
-import { decodeSecretValue } from "../../core/cluster/secrets";
-import type { ReconcileContext } from "../../core/run/context";
-import { appendNameConflicts, type ObservedClusterState } from "../../core/run/observed";
-import { deleteOwnedObject, readOwnedObject } from "../../core/run/ownedObject";
+import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../../core/cluster/secrets/clientCaBundle";
+import { DISRUPTION_BUDGET_TYPE } from "../../core/cluster/pods/disruptionBudget";
+import { findPodProblem } from "../../core/cluster/pods/podProblem";
+import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../core/reconciler/observed";
+import { deleteOwnedObject, readOwnedObject } from "../../core/reconciler/ownedObject";
 import {
   isMainServiceRoutedToProxies,
   areProxiesEnabledOrPresent,
@@ -23,7 +23,7 @@ import {
   readProxyWorkloads,
   type ProxyDaemonSet,
   type ProxyWorkload,
-} from "../../core/run/proxies";
+} from "../../core/lookups/proxies";
 import { chooseProxyClusterId, withRestoredClusterId } from "./clusterId";
 import { buildProxyDaemonSet } from "./daemonSet";
 import { buildProxyDisruptionBudget, buildProxyDeployment } from "./deployment";
@@ -31,8 +31,8 @@ import type { ProxyCertificateInfo, ProxySpec, ProxyKind } from "./kind";
 import { getProxyKind } from "./kinds";
 import { checkNodeSelection } from "./nodeSelection";
 import { planProxyPlacement, type ProxyPlacementPlan } from "./placement";
-import { listProxyPods } from "../../core/run/proxyPods";
-import { mayOwnObject } from "../../core/run/cacheHints";
+import { listProxyPods } from "../../core/lookups/proxyPods";
+import { mayOwnObject } from "../../core/reconciler/cacheHints";
 
 /**
  * How long disabled proxies keep running after the main Service stops routing to them. DNS resolvers cache

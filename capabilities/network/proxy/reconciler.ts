@@ -2,14 +2,14 @@
 import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
 import { isStopRequested } from "../../core/cluster/cluster";
-import type { Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
 import {
   falseCondition,
   stalledCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import { reconcileProxies, type ProxyDisabledTimes } from "./reconcile";
 
 /** `disabledTimes` is kept in memory, so a controller restart delays the removal of disabled proxies. */

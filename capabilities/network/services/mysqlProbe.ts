@@ -7,9 +7,9 @@ import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { getErrorMessage } from "../../../lib/errorMessage";
-import { readSocketBytes } from "../../../lib/readSocketBytes";
-import type { ObservedClusterState } from "../../core/run/observed";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { readSocketBytes } from "../../../utils/readSocketBytes";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 
 export interface MysqlProbeLogin {
   readonly username: string;

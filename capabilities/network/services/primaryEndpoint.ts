@@ -1,8 +1,8 @@
 /** Checks that the primary Service's EndpointSlice routes to the primary. */
 import { resourceNames } from "../../../api/kinds/names";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { getEndpointPodName, type EndpointSlice } from "./staleEndpoint";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 
 /** Runs after the members reconciler, which learns from the agents who the primary is. */
 export async function reconcileEndpoints(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {

@@ -9,15 +9,15 @@ import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
 import { getLeadershipKey } from "../../core/cluster/members/leadership";
-import { decodeSecretValue, readSecret } from "../../core/cluster/secrets";
-import type { ReconcileContext } from "../../core/run/context";
+import { decodeSecretValue, readSecret } from "../../core/cluster/secrets/secrets";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import {
   falseCondition,
   findClusterCondition,
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import type { MysqlProbeResult } from "./mysqlProbe";
 import type { PrimaryProbeRequest } from "./primaryProber";
 import type { Service } from "./services";

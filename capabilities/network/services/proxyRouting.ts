@@ -3,9 +3,9 @@ import type { V1Service } from "@kubernetes/client-node";
 import { resourceNames } from "../../../api/kinds/names";
 import { hasPerNodeProxies, requestsLocalProxyTraffic } from "../../../api/plan/proxyPlacement";
 import type { TypedKubeObject } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
-import { readProxyDaemonSet } from "../../core/run/proxies";
-import { hasReadyProxyOnEveryNode, listProxyPods } from "../../core/run/proxyPods";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { readProxyDaemonSet } from "../../core/lookups/proxies";
+import { hasReadyProxyOnEveryNode, listProxyPods } from "../../core/lookups/proxyPods";
 
 type Service = TypedKubeObject<V1Service>;
 

@@ -2,7 +2,7 @@
 import { LABEL } from "../../../api/kinds/labels";
 import { hasProxy, needsDualStackAddresses } from "../../../api/plan/services";
 import { computeChangePlan } from "../../../api/plan/plan";
-import { getClusterLocation, type ReconcileContext } from "../../core/run/context";
+import { getClusterLocation, type ReconcileContext } from "../../core/reconciler/context";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { deleteIfOwnedByCluster, type DependentPods } from "../../../lib/kube/foreign";
 import {
@@ -10,12 +10,12 @@ import {
   isMainServiceRoutedToProxies,
   hasReadyProxy,
   readProxyWorkloads,
-} from "../../core/run/proxies";
+} from "../../core/lookups/proxies";
 import { withProxyRouting } from "./proxyRouting";
 import { buildClusterServices } from "./services";
-import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
+import { type ObservedClusterState, appendNameConflicts } from "../../core/reconciler/observed";
 import { resourceNames } from "../../../api/kinds/names";
-import { mayOwnAny } from "../../core/run/cacheHints";
+import { mayOwnAny } from "../../core/reconciler/cacheHints";
 
 export async function reconcileServices(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const pools = (context.cluster.spec.readReplicas ?? []).map(({ name }) => name);

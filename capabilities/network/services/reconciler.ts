@@ -4,15 +4,15 @@ import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
 import { getServiceMysqlPort, hasBinlogService, SERVICE_DEFINITIONS } from "../../../api/plan/services";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { formatTermPhrase } from "../../core/cluster/members/leadership";
-import { getQueueKey } from "../../core/run/dependencies";
-import type { Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
+import { getQueueKey } from "../../core/loop/dependencies";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
 import {
   falseCondition,
   findClusterCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import { reconcileEndpoints } from "./primaryEndpoint";
 import type { PrimaryProber } from "./primaryProber";
 import { buildPrimaryProbeRequest, buildPrimaryReachableConditions } from "./primaryReachable";

@@ -16,7 +16,7 @@ import {
   listMembersWithOwnService,
   type ConfigurableServiceFields,
 } from "../../../api/plan/services";
-import type { ClusterLocation } from "../../core/run/context";
+import type { ClusterLocation } from "../../core/reconciler/context";
 import { EXTRA_PROXY_PORTS, PROXY_PORTS } from "../../../api/wire/proxy";
 import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
 

@@ -14,7 +14,7 @@ import {
   type EndpointSlice,
 } from "./staleEndpoint";
 import { type KubeClient, KubeError } from "../../../lib/kube/port";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 
 const SLICES = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" };
 const PODS = { apiVersion: "v1", kind: "Pod" };

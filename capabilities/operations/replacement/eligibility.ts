@@ -3,8 +3,8 @@ import { parseDurationMs } from "../../../api/kinds/duration";
 import { readFencedInstances } from "../../../api/kinds/fences";
 import { computeElectionQuorum } from "../../../api/plan/quorum";
 import { getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
-import type { ReconcileContext } from "../../core/run/context";
-import { describeScalingWait } from "../../core/run/status/scaling";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { describeScalingWait } from "../../core/status/scaling";
 
 export type ReplacementContext = Pick<ReconcileContext, "cluster" | "members" | "observed" | "now">;
 

@@ -9,12 +9,12 @@ import {
   findVolumeReplacementProblem,
   listExtraVolumeRequests,
   readStorageEnvironment,
-} from "../../core/cluster/volumeProvisioning";
-import type { ReconcileContext } from "../../core/run/context";
-import { checkStatefulSet } from "../../core/run/preflight/check";
-import { findReadyCondition, isNodeReady, type KubeNode } from "../../core/run/preflight/nodeFit";
-import { listNodes } from "../../core/run/preflight/scheduling";
-import { matchesNode } from "../../core/run/preflight/selectors";
+} from "../../core/cluster/volumes/volumeProvisioning";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { checkStatefulSet } from "../../core/restarts/preflight/check";
+import { findReadyCondition, isNodeReady, type KubeNode } from "../../core/restarts/preflight/nodeFit";
+import { listNodes } from "../../core/restarts/preflight/scheduling";
+import { matchesNode } from "../../core/restarts/preflight/selectors";
 import type { ClaimIdentity } from "../rebuildVolumes";
 import {
   advisePerformingRebuild,

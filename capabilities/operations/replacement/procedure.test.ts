@@ -7,7 +7,7 @@ import {
   buildReplacementSpec,
   NodeLossSimulation,
   REPLACE_AFTER_MS,
-} from "../../../test/model/simulated/nodeLoss";
+} from "../../../test/models/cluster/simulated/nodeLoss";
 
 const THREE = buildReplacementSpec();
 const CORRUPT = { ready: false, corruption: { since: "2026-11-21T12:00:00Z", tables: ["app.orders"] } };

@@ -8,7 +8,7 @@ import {
   buildReplacementSpec,
   NodeLossSimulation,
   REPLACE_AFTER_MS,
-} from "../../../test/model/simulated/nodeLoss";
+} from "../../../test/models/cluster/simulated/nodeLoss";
 import { toDefaultedCluster } from "../../core/cluster/cluster";
 import { buildClusterMembers } from "../../core/cluster/members/members";
 import { findMemberObstacle } from "./eligibility";

@@ -10,12 +10,12 @@ import { API_VERSION } from "../../../api/kinds/names";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { isStopRequested } from "../../core/cluster/cluster";
-import { isClusterBeingDeleted } from "../../core/cluster/deletionProtection";
+import { isClusterBeingDeleted } from "../../core/cluster/lifecycle/deletionProtection";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import type { ClusterStatusChange, Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_BLOCKED_MS } from "../../core/run/requeueDelays";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import type { ClusterStatusChange, Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_BLOCKED_MS } from "../../core/reconciler/requeueDelays";
 import { isOperationFinished } from "../status";
 import {
   advisePerformingRebuild,

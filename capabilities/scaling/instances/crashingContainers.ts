@@ -4,7 +4,7 @@
  */
 import type { V1ContainerStatus } from "@kubernetes/client-node";
 import type { Pod } from "../../../lib/kube/objects";
-import type { PodProblem } from "../../core/cluster/podProblem";
+import type { PodProblem } from "../../core/cluster/pods/podProblem";
 
 /** A container that runs for this long has started successfully. */
 const STABLE_MS = 60_000;

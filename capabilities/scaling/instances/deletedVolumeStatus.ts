@@ -2,12 +2,12 @@
 import type { ClusterEvent } from "../../../api/kinds/events";
 import { resourceNames } from "../../../api/kinds/names";
 import { countToleratedFailures } from "../../../api/plan/quorum";
-import type { ClusterStatusChange } from "../../core/run/reconciler";
+import type { ClusterStatusChange } from "../../core/reconciler/reconciler";
 import {
   falseCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 /** Names the volumes in StorageHealthy, and states whether the user must act. */
 export function buildDeletedVolumeConditions({

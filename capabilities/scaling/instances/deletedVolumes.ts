@@ -7,7 +7,7 @@ import type { DeclaredMember } from "../../../api/kinds/members";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { resourceNames } from "../../../api/kinds/names";
 import type { KubeObject, Pod } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { findMemberPod } from "./observe";
 
 const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;

@@ -7,10 +7,10 @@ import {
   buildDisruptionBudget,
   DISRUPTION_BUDGET_TYPE,
   type DisruptionBudget,
-} from "../../core/cluster/disruptionBudget";
-import { mayOwnAny } from "../../core/run/cacheHints";
-import type { ClusterLocation, ReconcileContext } from "../../core/run/context";
-import { deleteOwnedObject } from "../../core/run/ownedObject";
+} from "../../core/cluster/pods/disruptionBudget";
+import { mayOwnAny } from "../../core/reconciler/cacheHints";
+import type { ClusterLocation, ReconcileContext } from "../../core/reconciler/context";
+import { deleteOwnedObject } from "../../core/reconciler/ownedObject";
 import type { KubeObject } from "../../../lib/kube/objects";
 
 export interface DisruptionBudgetInput {

@@ -4,8 +4,12 @@ import type { DeclaredMember } from "../../../api/kinds/members";
 import { POD_ENV, type EncryptionEnv } from "../../../api/wire/paths";
 import type { Pod } from "../../../lib/kube/objects";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { KEYRING_MEMORY_VOLUME, buildKeyringSecretVolumes, toKeyReference } from "../../core/cluster/keyring";
-import type { PodProblem } from "../../core/cluster/podProblem";
+import {
+  KEYRING_MEMORY_VOLUME,
+  buildKeyringSecretVolumes,
+  toKeyReference,
+} from "../../core/cluster/pods/keyring";
+import type { PodProblem } from "../../core/cluster/pods/podProblem";
 import type { PodVolumes } from "../../core/cluster/pods/volumes";
 
 interface EncryptionParts {

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { getMysqlMemoryBytes, type MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { listDeclaredMembers } from "../../../api/kinds/members";
-import { computeEffectiveOptions } from "../../core/cluster/options";
+import { computeEffectiveOptions } from "../../core/cluster/options/myCnf";
 import { resolveClusterForGroup } from "../../core/cluster/cluster";
 import { readControllerSettings } from "../../core/cluster/settings";
 import {
@@ -14,7 +14,7 @@ import { buildPodRbacObjects } from "./podRbac";
 import { buildVoterDisruptionBudget } from "./disruptionBudget";
 import { computePodRevision } from "./pod";
 import { buildStatefulSet } from "./statefulset";
-import { findPodProblem } from "../../core/cluster/podProblem";
+import { findPodProblem } from "../../core/cluster/pods/podProblem";
 
 const golden = (name: string) => join(__dirname, "testdata", name);
 

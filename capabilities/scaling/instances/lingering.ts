@@ -4,7 +4,7 @@
  * delaying a rolling restart.
  */
 import { toObjectRef, type Pod } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 
 /** Gives a sidecar, such as a log shipper, time to flush after MySQL has exited. */
 const SIDECAR_EXIT_TIMEOUT_MS = 10_000;

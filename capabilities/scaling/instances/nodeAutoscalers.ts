@@ -2,10 +2,10 @@
 import type { V1PodTemplateSpec } from "@kubernetes/client-node";
 import { listDeclaredVoters, type DeclaredMember } from "../../../api/kinds/members";
 import { countToleratedFailures } from "../../../api/plan/quorum";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { toObjectRef, type Pod, type StatefulSet } from "../../../lib/kube/objects";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { buildDataVolumeMount } from "./emptyDirStorage";
 
 const DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt";

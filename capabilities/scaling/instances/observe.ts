@@ -9,11 +9,11 @@ import {
 } from "../../../api/kinds/members";
 import { parseInstanceOrdinal } from "../../../api/kinds/names";
 import { getContainerMemoryBytes } from "../../../api/plan/resize";
-import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/startupOptions";
+import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/options/startupOptions";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";
-import { findAbsentScheduler, findPodProblem } from "../../core/cluster/podProblem";
+import { findAbsentScheduler, findPodProblem } from "../../core/cluster/pods/podProblem";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { getRequestedPodResources, getActualPodResources } from "../../core/cluster/podResize";
+import { getRequestedPodResources, getActualPodResources } from "../../core/cluster/pods/podResize";
 import { findCrashingContainer } from "./crashingContainers";
 import { findKeyProviderWait } from "./encryption";
 

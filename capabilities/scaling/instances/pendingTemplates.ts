@@ -2,9 +2,9 @@
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { toObjectRef, type StatefulSet } from "../../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
-import { isRestartingWithTemplate, isTemplateHeld } from "../../core/cluster/heldTemplate";
+import { isRestartingWithTemplate, isTemplateHeld } from "../../core/cluster/pods/heldTemplate";
 import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 
 const getRevision = ({ spec }: StatefulSet): string | undefined =>
   spec?.template.metadata?.annotations?.[ANNOTATION.revision];

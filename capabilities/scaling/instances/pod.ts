@@ -19,9 +19,9 @@ import { CLIENT_OPTIONS_DIRECTORY, POD_ENV, POD_PATHS, REQUIRED_SECRET_KEYS } fr
 import { getOptionSetName } from "../../../api/plan/groups";
 import { serializePodTemplateFields } from "../../../api/plan/rollout";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/configFiles";
-import { addKeyProvider, selectKeyProvider } from "../../core/cluster/keyProvider";
-import type { MyCnfOptions } from "../../core/cluster/options";
+import { MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/options/configFiles";
+import { addKeyProvider, selectKeyProvider } from "../../core/cluster/pods/keyProvider";
+import type { MyCnfOptions } from "../../core/cluster/options/myCnf";
 import {
   buildPodTemplate,
   buildDownwardApiEnvVar,
@@ -37,7 +37,7 @@ import {
   type PodVolumes,
 } from "../../core/cluster/pods/volumes";
 import type { ControllerSettings } from "../../core/cluster/settings";
-import { STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/startupOptions";
+import { STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/options/startupOptions";
 import { buildPodEncryptionSettings } from "./encryption";
 import { buildExtraVolumeMounts } from "./extraVolumes";
 import { withAutoscalerAnnotations } from "./nodeAutoscalers";
@@ -200,7 +200,7 @@ function buildMysqlContainer(input: MemberPodInput): BundleContainerDefinition {
 }
 
 /**
- * Makes a plain `mysql` in the pod use utf8mb4 (agent/clientOptions.ts). The locale lets its line editor accept
+ * Makes a plain `mysql` in the pod use utf8mb4 (agent/assembly/clientOptions.ts). The locale lets its line editor accept
  * non-ASCII input. The user's own values take precedence.
  */
 function withClientDefaults(userEnv: readonly V1EnvVar[]): V1EnvVar[] {
@@ -245,7 +245,7 @@ const shutdownLimitMs = (graceSeconds: number): number =>
 
 /**
  * The temporary directory is on the node's disk, and Porpoise writes nothing large there
- * (agent/mysqld/spill.ts). The size limit evicts this pod, instead of its neighbours, if a user fills it.
+ * (agent/mysqld/storage/spill.ts). The size limit evicts this pod, instead of its neighbours, if a user fills it.
  * There is no limit if a MySQL option points to the directory.
  */
 function buildTmpVolumeSource(options: MyCnfOptions): V1EmptyDirVolumeSource {

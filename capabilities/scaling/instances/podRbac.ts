@@ -6,7 +6,7 @@ import type { V1Role, V1RoleBinding, V1ServiceAccount } from "@kubernetes/client
 import { buildClusterLabels } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS, type RbacPermission } from "../../../api/kinds/permissions";
-import type { ClusterLocation } from "../../core/run/context";
+import type { ClusterLocation } from "../../core/reconciler/context";
 import {
   buildClusterOwnerReference,
   type TypedKubeObject,

@@ -2,7 +2,7 @@
  * Finds out why Kubernetes does not create a member's pod: a quota, a LimitRange, a policy or a webhook. Only
  * the StatefulSet controller sees that error, and it reports it only in events.
  */
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { listKubeEvents, type StoredKubeEvent } from "../../../lib/kube/events";
 import type { StatefulSet } from "../../../lib/kube/objects";
 import { describePodCreationRejection, type PersistentApiRejection } from "../../../lib/kube/errors";

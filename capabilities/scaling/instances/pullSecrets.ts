@@ -2,7 +2,7 @@
  * Detects missing `spec.imagePullSecrets`. The kubelet ignores them, and the registry's error does not reveal
  * the cause. The Secrets are read only while an image pull is failing.
  */
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { ObservedInstance } from "../../core/cluster/instance";
 

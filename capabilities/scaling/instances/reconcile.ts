@@ -13,10 +13,10 @@ import { countToleratedFailures } from "../../../api/plan/quorum";
 import { needsDualStackAddresses } from "../../../api/plan/services";
 import type { PlanMemberState } from "../../../api/plan/state";
 import { ObjectApplyError, type ObjectApplyOptions } from "../../../lib/kube/apply";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { resolveClusterForGroup, isStopRequested } from "../../core/cluster/cluster";
-import { protectVolumesFromPruning } from "../../core/cluster/volumes";
-import { getClusterLocation, type ReconcileContext } from "../../core/run/context";
+import { protectVolumesFromPruning } from "../../core/cluster/volumes/retention";
+import { getClusterLocation, type ReconcileContext } from "../../core/reconciler/context";
 import { type KubeObject, type Pod, toObjectRef, type StatefulSet } from "../../../lib/kube/objects";
 import type { ForeignObject } from "../../../lib/kube/foreign";
 import type { PersistentApiRejection } from "../../../lib/kube/errors";
@@ -29,7 +29,7 @@ import {
 } from "./disruptionBudget";
 import { findInstancesOnDeletedVolumes, listClusterVolumeClaims } from "./deletedVolumes";
 import { buildMissingExtraClaims } from "./extraVolumes";
-import { findPodPrerequisiteBlocker, type ApplyProblems } from "../../core/run/podBlockers";
+import { findPodPrerequisiteBlocker, type ApplyProblems } from "../../core/reconciler/podBlockers";
 import {
   getPodControllerUid,
   findMemberPod,
@@ -47,8 +47,8 @@ import { observeInstanceResize } from "./sizes";
 import { buildStatefulSet } from "./statefulset";
 import { clearTemplateHolds, needsTemplateCheck } from "./pendingTemplates";
 import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
-import { PartialReconcileError } from "../../core/run/runReconcilers";
-import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
+import { PartialReconcileError } from "../../core/loop/runReconcilers";
+import { type ObservedClusterState, appendNameConflicts } from "../../core/reconciler/observed";
 
 /** Runs after the config reconciler, because the pods record their startup options. */
 export async function reconcileInstances(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {

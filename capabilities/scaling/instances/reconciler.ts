@@ -3,14 +3,14 @@ import type { ConditionReason } from "../../../api/kinds/conditions";
 import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import type { RolloutProgress } from "../../core/run/observed";
-import type { Reconciler } from "../../core/run/reconciler";
+import type { RolloutProgress } from "../../core/reconciler/observed";
+import type { Reconciler } from "../../core/reconciler/reconciler";
 import {
   joinInstanceNames,
   stalledCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import { POD_RBAC_PERMISSIONS } from "./podRbac";
 import { reconcileInstances } from "./reconcile";
 import { reconcileScaleIn } from "./scaleIn";

@@ -2,9 +2,9 @@
 import type { ContainerResources } from "../../../api/plan/resize";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { listOptionsNeedingRestart } from "../../core/cluster/startupOptions";
+import { listOptionsNeedingRestart } from "../../core/cluster/options/startupOptions";
 import { buildMysqlResources } from "../../core/cluster/pods/resources";
-import { evaluatePodResize } from "../../core/cluster/podResize";
+import { evaluatePodResize } from "../../core/cluster/pods/podResize";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";
 import { computePodRevision, type MemberPodInput } from "./pod";
 

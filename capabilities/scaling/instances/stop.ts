@@ -1,10 +1,10 @@
 /** Implements `spec.stopped`, in the order that cluster/stopOrder.ts decides. The volumes are kept. */
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import type { KubeObjectRef } from "../../../lib/kube/objects";
-import { deleteClusterEndpointSlices } from "../../core/cluster/teardown";
-import { describeDisruptionWait } from "../../core/run/disruption";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { decideNextStopStep, buildStopRequest } from "../../core/cluster/stopOrder";
+import { deleteClusterEndpointSlices } from "../../core/cluster/lifecycle/teardown";
+import { describeDisruptionWait } from "../../core/reconciler/disruption";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { decideNextStopStep, buildStopRequest } from "../../core/cluster/lifecycle/stopOrder";
 
 export async function reconcileClusterStop(
   context: ReconcileContext,

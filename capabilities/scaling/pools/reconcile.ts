@@ -6,8 +6,8 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import type { ReadPoolCache, ReadPoolObject } from "./readPoolCache";
 import { applyReadPoolSizes, buildReadPoolStatus } from "./decide";
 

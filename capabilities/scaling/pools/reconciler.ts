@@ -1,7 +1,7 @@
 /** A MySQLReadPool holds a read replica pool's size in a separate object, for autoscalers (docs/adr/0027). */
 import { MYSQLREADPOOL_KIND } from "../../../api/kinds/mysqlreadpool";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { Reconciler } from "../../core/run/reconciler";
+import type { Reconciler } from "../../core/reconciler/reconciler";
 import type { ReadPoolCache } from "./readPoolCache";
 import { reconcileReadPools } from "./reconcile";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { buildSampleMemberStatus } from "../../../test/kit/controller/fakes";
-import type { PendingPodResize } from "../../core/cluster/podResize";
+import type { PendingPodResize } from "../../core/cluster/pods/podResize";
 import { decidePodResizeStep, type PodResizeStep } from "./decide";
 
 const now = new Date("2026-11-21T12:10:00Z");

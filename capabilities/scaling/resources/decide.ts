@@ -6,7 +6,7 @@
 import { getContainerMemoryBytes } from "../../../api/plan/resize";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import type { PendingPodResize } from "../../core/cluster/podResize";
+import type { PendingPodResize } from "../../core/cluster/pods/podResize";
 
 /** The kubelet normally applies a resize within seconds. */
 const NODE_RESIZE_TIMEOUT_MS = 120_000;

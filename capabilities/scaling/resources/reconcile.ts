@@ -6,11 +6,11 @@ import { isApiServerUnavailable } from "../../../lib/kube/errors";
 import { KubeError } from "../../../lib/kube/port";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { selectInstancesByName } from "../../core/cluster/planMembers";
-import { isPodResizeComplete, type PodResizeRecord } from "../../core/cluster/podResize";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { buildPodPlanStates } from "../../core/run/restarts";
+import { selectInstancesByName } from "../../core/cluster/members/planMembers";
+import { isPodResizeComplete, type PodResizeRecord } from "../../core/cluster/pods/podResize";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { buildPodPlanStates } from "../../core/restarts/restarts";
 import { decidePodResizeStep } from "./decide";
 
 /** A failure reason is embedded in other messages, so it is kept short. */

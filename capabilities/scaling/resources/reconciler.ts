@@ -1,13 +1,13 @@
 /** Resizes the CPU and memory of running pods in place. */
 import { HEALTHY_REASON } from "../../../api/kinds/conditions";
-import type { Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_BUSY_MS } from "../../core/run/requeueDelays";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_BUSY_MS } from "../../core/reconciler/requeueDelays";
 import {
   falseCondition,
   evaluateConditionUnlessStopped,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import { reconcilePodResizes } from "./reconcile";
 
 export const podResizeReconciler: Reconciler = {

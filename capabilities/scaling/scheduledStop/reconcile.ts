@@ -2,9 +2,9 @@
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { isStopRequested } from "../../core/cluster/cluster";
-import type { ReconcileContext } from "../../core/run/context";
-import { describeDisruptionWait } from "../../core/run/disruption";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { describeDisruptionWait } from "../../core/reconciler/disruption";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { findScheduledStopBlocker } from "./stopBlockers";
 import { decideOperatingHoursAction } from "./decide";
 

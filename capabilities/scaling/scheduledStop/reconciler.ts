@@ -1,5 +1,5 @@
 /** Stops clusters outside their operating hours. */
-import type { Reconciler } from "../../core/run/reconciler";
+import type { Reconciler } from "../../core/reconciler/reconciler";
 import { reconcileScheduledStop } from "./reconcile";
 
 export const scheduledStopReconciler: Reconciler = {

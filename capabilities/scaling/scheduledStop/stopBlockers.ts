@@ -1,6 +1,6 @@
 /** A scheduled stop is unattended, so it waits for any work that it would interrupt. Pure. */
-import type { ReconcileContext } from "../../core/run/context";
-import { describeScalingWait } from "../../core/run/status/scaling";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { describeScalingWait } from "../../core/status/scaling";
 
 /** The lag that is tolerated beyond two archive intervals, because a store can be briefly slow. */
 const ARCHIVE_LAG_TOLERANCE_MS = 60_000;

@@ -21,11 +21,11 @@ import {
   readStorageEnvironment,
   type StorageEnvironment,
   type VolumeRequest,
-} from "../../core/cluster/volumeProvisioning";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import type { Reconciler } from "../../core/run/reconciler";
-import { PartialReconcileError } from "../../core/run/runReconcilers";
+} from "../../core/cluster/volumes/volumeProvisioning";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { PartialReconcileError } from "../../core/loop/runReconcilers";
 import { PVC_TYPE } from "./observe";
 import type { VolumeClaim } from "./volume";
 import { bindExtraClaim, PROVISIONING_TIMEOUT_MS } from "./volumeTrial";

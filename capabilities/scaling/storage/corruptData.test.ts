@@ -7,7 +7,7 @@ import {
   SAMPLE_CONTROLLER_SETTINGS,
 } from "../../../test/kit/controller/fakes";
 import { computeTestClusterStatus } from "../../../test/kit/controller/status";
-import type { ClusterStatus } from "../../core/run/status/facts";
+import type { ClusterStatus } from "../../core/reconciler/statusFacts";
 
 const corrupt = (...tables: string[]) => ({ corruption: { since: "2026-11-21T11:00:00Z", tables } });
 

@@ -1,6 +1,6 @@
 /** Describes corrupt data and its remedy for the StorageHealthy condition. Pure. */
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { findClusterCondition, type ClusterStatusContext } from "../../core/run/status/facts";
+import { findClusterCondition, type ClusterStatusContext } from "../../core/reconciler/statusFacts";
 
 const isCorrupt = ({ member }: ObservedInstance): boolean => member?.corruption !== undefined;
 

@@ -1,7 +1,7 @@
 /** Tests the checks before a volume expansion, and the order of expansions. */
 import { expect, test } from "vitest";
-import type { ResourceQuota } from "../../core/cluster/resourceQuota";
-import type { StorageClass } from "../../core/cluster/volumeProvisioning";
+import type { ResourceQuota } from "../../core/cluster/volumes/resourceQuota";
+import type { StorageClass } from "../../core/cluster/volumes/volumeProvisioning";
 import { applyVolumeExpansionLimits } from "./expansionLimits";
 import type { VolumeSizePlan } from "./desiredSize";
 

@@ -3,8 +3,8 @@
  * not started and a cluster-wide one does not stop halfway. Pure.
  */
 import { canonicaliseQuantity, formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
-import { isScopedQuota, type ResourceQuota } from "../../core/cluster/resourceQuota";
-import type { StorageClass } from "../../core/cluster/volumeProvisioning";
+import { isScopedQuota, type ResourceQuota } from "../../core/cluster/volumes/resourceQuota";
+import type { StorageClass } from "../../core/cluster/volumes/volumeProvisioning";
 import type { VolumeSizePlan } from "./desiredSize";
 
 /** A list that could not be read is empty and blocks nothing. The API server enforces the limits anyway. */

@@ -3,12 +3,12 @@
  * to 90 s. A full disk would block writes for that long, so the pod is annotated once for each new size to
  * trigger a sync.
  */
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { canonicaliseQuantity } from "../../../api/kinds/quantity";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import type { Pod } from "../../../lib/kube/objects";
-import type { ReconcileContext } from "../../core/run/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedVolume } from "./volume";
 
 /** Returns the annotation for each instance that has a pending file system resize. Pure. */

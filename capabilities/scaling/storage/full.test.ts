@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import type { KubeObject, Pod } from "../../../lib/kube/objects";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
-import type { ReconcileResult } from "../../core/run/queue";
+import type { ReconcileResult } from "../../core/queue/queue";
 import type { VolumeClaim } from "./volume";
 
 const GI = 2 ** 30;

@@ -6,11 +6,11 @@ import {
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
-import { listRestartingInstances } from "../../core/run/status/plannedRestarts";
+} from "../../core/reconciler/statusFacts";
+import { listRestartingInstances } from "../../core/status/plannedRestarts";
 import { resolveClusterForMember } from "../../core/cluster/cluster";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import type { VolumeState } from "../../core/run/observed";
+import type { VolumeState } from "../../core/reconciler/observed";
 import { describeCorruptData } from "./corruptData";
 import { isVolumeExpansionStuck, needsVolumeReplacement, describePendingVolumeChange } from "./status";
 

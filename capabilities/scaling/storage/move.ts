@@ -9,21 +9,21 @@ import { resourceNames } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { sortInRestartOrder } from "../../../api/plan/rollout";
 import { resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
-import { isClaimTemplateOutdated } from "../../core/cluster/dataClaim";
+import { isClaimTemplateOutdated } from "../../core/cluster/volumes/dataClaim";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterMembers } from "../../core/cluster/members/members";
-import { describeRestartWindowWait } from "../../core/cluster/maintenanceWindow";
+import { describeRestartWindowWait } from "../../core/cluster/lifecycle/maintenanceWindow";
 import {
   buildDataVolumeRequest,
   findVolumeReplacementProblem,
   readStorageEnvironment,
-} from "../../core/cluster/volumeProvisioning";
-import type { ReconcileContext } from "../../core/run/context";
-import { describeDisruptionWait } from "../../core/run/disruption";
-import type { ObservedClusterState, VolumeState } from "../../core/run/observed";
-import type { PreflightHold } from "../../core/run/preflight/replacement";
-import { checkReplacement } from "../../core/run/preflight/check";
-import { planRollingRestart } from "../../core/run/restarts";
+} from "../../core/cluster/volumes/volumeProvisioning";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { describeDisruptionWait } from "../../core/reconciler/disruption";
+import type { ObservedClusterState, VolumeState } from "../../core/reconciler/observed";
+import type { PreflightHold } from "../../core/reconciler/preflight/replacement";
+import { checkReplacement } from "../../core/restarts/preflight/check";
+import { planRollingRestart } from "../../core/restarts/restarts";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import type { KubeObject, StatefulSet } from "../../../lib/kube/objects";
 import { needsVolumeReplacement } from "./status";

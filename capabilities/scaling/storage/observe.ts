@@ -10,8 +10,8 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { getAgentAddress } from "../../../lib/agentClient/client";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";
 import { resolveClusterForGroup, type DefaultedCluster } from "../../core/cluster/cluster";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { getTargetStorageClass, getChangedStorageClass } from "./move";
 import { planVolumeShrink, type VolumeShrinkPlan } from "./shrink";
 import {

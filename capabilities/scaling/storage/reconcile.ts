@@ -8,11 +8,11 @@ import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity
 import { hasWaiver as isWaived } from "../../../api/kinds/waivers";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
-import type { ResourceQuota } from "../../core/cluster/resourceQuota";
-import type { StorageClass } from "../../core/cluster/volumeProvisioning";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState, VolumeState } from "../../core/run/observed";
-import { PartialReconcileError } from "../../core/run/runReconcilers";
+import type { ResourceQuota } from "../../core/cluster/volumes/resourceQuota";
+import type { StorageClass } from "../../core/cluster/volumes/volumeProvisioning";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState, VolumeState } from "../../core/reconciler/observed";
+import { PartialReconcileError } from "../../core/loop/runReconcilers";
 import { PVC_TYPE, observeVolumes } from "./observe";
 import { holdImpossibleReplacements, replaceNextVolume } from "./move";
 import { triggerFileSystemResizes } from "./fileSystemResize";

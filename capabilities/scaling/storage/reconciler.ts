@@ -1,6 +1,6 @@
 /** Manages volume sizes. No other reconciler changes the size that a claim requests. */
-import type { Reconciler } from "../../core/run/reconciler";
-import { evaluateConditionUnlessStopped } from "../../core/run/status/facts";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { evaluateConditionUnlessStopped } from "../../core/reconciler/statusFacts";
 import {
   buildVolumeChangeConditions,
   buildHeldReplacementConditions,

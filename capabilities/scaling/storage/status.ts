@@ -2,8 +2,8 @@
 import type { ClusterEvent } from "../../../api/kinds/events";
 import { resourceNames } from "../../../api/kinds/names";
 import { canonicaliseQuantity, formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
-import type { ClusterStatusChange } from "../../core/run/reconciler";
-import type { VolumeState } from "../../core/run/observed";
+import type { ClusterStatusChange } from "../../core/reconciler/reconciler";
+import type { VolumeState } from "../../core/reconciler/observed";
 import {
   findClusterCondition,
   stalledCondition,
@@ -11,7 +11,7 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
   type ClusterStatus,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 import { formatRfc3339 } from "../../../lib/kube/time";
 
 type VolumeStatus = NonNullable<ClusterStatus["volumes"]>[number];

@@ -10,7 +10,7 @@ import { toCanonicalJson } from "../../../api/kinds/sortedJson";
 import type { Pod } from "../../../lib/kube/objects";
 import { resolveClusterForMember } from "../../core/cluster/cluster";
 import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
-import { findQuotaShortage } from "../../core/cluster/resourceQuota";
+import { findQuotaShortage } from "../../core/cluster/volumes/resourceQuota";
 import {
   buildDataVolumeRequest,
   findStorageClass,
@@ -18,11 +18,11 @@ import {
   getCreationMs,
   readStorageEnvironment,
   type StorageEnvironment,
-} from "../../core/cluster/volumeProvisioning";
-import type { ReconcileContext } from "../../core/run/context";
-import { toNanos, type PodWithSpec, type PreflightHold } from "../../core/run/preflight/replacement";
-import { deleteTrials, ensureTrial, listTrials } from "../../core/run/preflight/trial";
-import { buildNodeTerm, buildTrialPod, TRIAL_COMPONENT } from "../../core/run/preflight/trialPod";
+} from "../../core/cluster/volumes/volumeProvisioning";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { toNanos, type PodWithSpec, type PreflightHold } from "../../core/reconciler/preflight/replacement";
+import { deleteTrials, ensureTrial, listTrials } from "../../core/restarts/preflight/trial";
+import { buildNodeTerm, buildTrialPod, TRIAL_COMPONENT } from "../../core/restarts/preflight/trialPod";
 import type { VolumeClaim } from "./volume";
 
 /** A claim that is still unbound after this time needs attention. */

@@ -7,7 +7,7 @@ import {
   getShippedPatchVersion,
 } from "../../../api/mysql/versions";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import type { DesiredImage } from "../../core/run/imageCatalog";
+import type { DesiredImage } from "../../core/lookups/imageCatalog";
 
 /**
  * Implements `maintenance.upgrade: patch`: selects this release's patch version if an older patch is running.

@@ -10,10 +10,10 @@ import {
 } from "../../../api/mysql/catalog";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import { describeMaintenanceWindowWait } from "../../core/cluster/maintenanceWindow";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { findImageCatalog, resolveCatalogImage, type DesiredImage } from "../../core/run/imageCatalog";
+import { describeMaintenanceWindowWait } from "../../core/cluster/lifecycle/maintenanceWindow";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { findImageCatalog, resolveCatalogImage, type DesiredImage } from "../../core/lookups/imageCatalog";
 import { findImageUpdateBlocker, type ImageUpdatePeer } from "./updateOrder";
 import { resolvePatchUpgradeImage } from "./desiredImage";
 

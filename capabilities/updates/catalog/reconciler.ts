@@ -1,7 +1,7 @@
 /** Selects MySQL images from an image catalog or from the patch versions of this Porpoise release. */
-import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
-import type { Reconciler } from "../../core/run/reconciler";
-import { falseCondition, stalledCondition } from "../../core/run/status/facts";
+import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { falseCondition, stalledCondition } from "../../core/reconciler/statusFacts";
 import { reconcileImageCatalog } from "./reconcile";
 
 /** Runs early, because it determines the image of the pods. */

@@ -8,7 +8,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { isIgnoredLegacyOption, describeReservedOption } from "../../../api/mysql/reservedOptions";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { getIntentEpoch, hasOutdatedIntent } from "../../core/cluster/intent";
-import type { RolloutProgress } from "../../core/run/observed";
+import type { RolloutProgress } from "../../core/reconciler/observed";
 import {
   falseCondition,
   findClusterCondition,
@@ -16,8 +16,8 @@ import {
   joinInstanceNames,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
-import { describeRestarts } from "../../core/run/status/plannedRestarts";
+} from "../../core/reconciler/statusFacts";
+import { describeRestarts } from "../../core/status/plannedRestarts";
 
 /** The condition is True when mysqld runs with the options in the spec. */
 export function computeConfigAppliedCondition(facts: ClusterStatusContext): ConditionFinding {

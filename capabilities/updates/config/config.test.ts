@@ -5,8 +5,8 @@ import {
   selectDynamicOptions,
   parseOptionsJson,
   listOptionsNeedingRestart,
-} from "../../core/cluster/startupOptions";
-import { computeEffectiveOptions } from "../../core/cluster/options";
+} from "../../core/cluster/options/startupOptions";
+import { computeEffectiveOptions } from "../../core/cluster/options/myCnf";
 import { buildMyCnfConfigMap, computeClusterMysqlOptions } from "./reconcile";
 
 const GIB = 1024 ** 3;

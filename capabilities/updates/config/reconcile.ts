@@ -14,13 +14,13 @@ import { formatDemotionLine, formatWriterEpochLine } from "../../../api/wire/sit
 import { resolveClusterForGroup, type DefaultedCluster } from "../../core/cluster/cluster";
 import { getOptionSetName } from "../../../api/plan/groups";
 import { getContainerMemoryBytes } from "../../../api/plan/resize";
-import { isTemplateHeld } from "../../core/cluster/heldTemplate";
-import { getRequestedPodResources } from "../../core/cluster/podResize";
-import { type ReconcileContext } from "../../core/run/context";
+import { isTemplateHeld } from "../../core/cluster/pods/heldTemplate";
+import { getRequestedPodResources } from "../../core/cluster/pods/podResize";
+import { type ReconcileContext } from "../../core/reconciler/context";
 import { buildClusterOwnerReference, type KubeObject, type StatefulSet } from "../../../lib/kube/objects";
-import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/configFiles";
-import { computeEffectiveOptions, renderMyCnf, type MyCnfOptions } from "../../core/cluster/options";
-import { type ObservedClusterState, appendNameConflicts } from "../../core/run/observed";
+import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/options/configFiles";
+import { computeEffectiveOptions, renderMyCnf, type MyCnfOptions } from "../../core/cluster/options/myCnf";
+import { type ObservedClusterState, appendNameConflicts } from "../../core/reconciler/observed";
 
 export interface ConfigMap extends KubeObject {
   readonly data: Readonly<Record<string, string>>;

@@ -1,9 +1,9 @@
 /** Manages my.cnf and reports whether its options are in effect. */
 import type { ClusterEvent } from "../../../api/kinds/events";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
-import type { ClusterStatusChange, Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
-import { findClusterCondition, evaluateConditionUnlessStopped } from "../../core/run/status/facts";
+import type { ClusterStatusChange, Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
+import { findClusterCondition, evaluateConditionUnlessStopped } from "../../core/reconciler/statusFacts";
 import { computeConfigAppliedCondition } from "./appliedCondition";
 import { reconcileMysqlConfig } from "./reconcile";
 import { computeSupportedCondition } from "./supportedCondition";

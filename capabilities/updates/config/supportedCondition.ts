@@ -6,7 +6,7 @@ import {
   trueCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../core/run/status/facts";
+} from "../../core/reconciler/statusFacts";
 
 export const computeSupportedCondition = ({
   cluster,

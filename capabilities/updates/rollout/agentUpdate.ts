@@ -5,8 +5,8 @@
  */
 import { computeChangePlan, findPlanStep } from "../../../api/plan/plan";
 import type { ClusterMembers } from "../../core/cluster/members/members";
-import { toPlanMember, selectInstancesByName } from "../../core/cluster/planMembers";
-import { describePendingAgentUpdate, type AgentUpdateAttempts } from "../../core/run/pendingEffects";
+import { toPlanMember, selectInstancesByName } from "../../core/cluster/members/planMembers";
+import { describePendingAgentUpdate, type AgentUpdateAttempts } from "../../core/reconciler/pendingEffects";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { describeManualSwitchoverWait } from "./pacing";
 

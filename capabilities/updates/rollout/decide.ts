@@ -5,12 +5,12 @@
  * `maxUnavailable` lets the restarts of its replicas overlap. Pure.
  */
 import { isOlderMysqlVersion } from "../../../api/mysql/versions";
-import { shouldWaitForMember, isMemberPodBlocked } from "../../core/run/podBlockers";
-import { findImmediateRestart, selectRestartableInstances } from "../../core/run/requestedRestarts";
-import { planRollingRestart, type RollingRestartPlan } from "../../core/run/restarts";
+import { shouldWaitForMember, isMemberPodBlocked } from "../../core/reconciler/podBlockers";
+import { findImmediateRestart, selectRestartableInstances } from "../../core/restarts/requestedRestarts";
+import { planRollingRestart, type RollingRestartPlan } from "../../core/restarts/restarts";
 import { formatPodProblem, type ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterMembers } from "../../core/cluster/members/members";
-import { findPodDeletionBlocker } from "../../core/cluster/dataLossGuard";
+import { findPodDeletionBlocker } from "../../core/cluster/volumes/dataLossGuard";
 import {
   NO_ROLLOUT_PACING,
   canRestartAlongside,

@@ -4,11 +4,11 @@
  * MySQLOperation or kubectl is already approved, so only `settle` applies to it. Pure.
  */
 import { formatDuration } from "../../../api/kinds/duration";
-import { describeDirtyPageWait } from "../../core/cluster/cleanShutdown";
-import { shouldWaitForMember } from "../../core/run/podBlockers";
+import { describeDirtyPageWait } from "../../core/cluster/lifecycle/cleanShutdown";
+import { shouldWaitForMember } from "../../core/reconciler/podBlockers";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterMembers } from "../../core/cluster/members/members";
-import type { RollingRestartPlan } from "../../core/run/restarts";
+import type { RollingRestartPlan } from "../../core/restarts/restarts";
 
 export interface RolloutPacing {
   /** The number of instances to update before pausing. 0 disables the pause. */

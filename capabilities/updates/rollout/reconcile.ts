@@ -1,25 +1,25 @@
 /** Executes at most one step of a rolling restart or an agent update per reconciliation. */
 import { resourceNames } from "../../../api/kinds/names";
 import { getPoolMaxUnavailable } from "../../../api/plan/groups";
-import type { ReconcileContext } from "../../core/run/context";
-import { describePendingDisruption } from "../../core/run/pendingEffects";
-import { describeScalingWait } from "../../core/run/status/scaling";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { describePendingDisruption } from "../../core/reconciler/pendingEffects";
+import { describeScalingWait } from "../../core/status/scaling";
 import { decideRolloutStep, type RolloutStep } from "./decide";
-import { hasOutdatedReadOnlyMode, planRollingRestart } from "../../core/run/restarts";
+import { hasOutdatedReadOnlyMode, planRollingRestart } from "../../core/restarts/restarts";
 import { decideAgentUpdateStep, type AgentUpdateStep } from "./agentUpdate";
 import {
   describeMaintenanceWindowWait,
   describeRestartWindowWait,
-} from "../../core/cluster/maintenanceWindow";
+} from "../../core/cluster/lifecycle/maintenanceWindow";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { getAgentAddress } from "../../../lib/agentClient/client";
-import type { ObservedClusterState, RolloutProgress } from "../../core/run/observed";
+import type { ObservedClusterState, RolloutProgress } from "../../core/reconciler/observed";
 import { parseDurationMs } from "../../../api/kinds/duration";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { RolloutPacing } from "./pacing";
-import { checkReplacement, getTemplateHold } from "../../core/run/preflight/check";
-import { deleteTrials } from "../../core/run/preflight/trial";
+import { checkReplacement, getTemplateHold } from "../../core/restarts/preflight/check";
+import { deleteTrials } from "../../core/restarts/preflight/trial";
 
 type StepResult = Pick<
   RolloutProgress,

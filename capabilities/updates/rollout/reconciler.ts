@@ -1,8 +1,8 @@
 /** Performs rolling restarts and agent updates, one step per reconciliation. */
-import type { Reconciler } from "../../core/run/reconciler";
-import { REQUEUE_DEGRADED_MS } from "../../core/run/requeueDelays";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { stalledCondition, type ClusterStatus } from "../../core/run/status/facts";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { stalledCondition, type ClusterStatus } from "../../core/reconciler/statusFacts";
 import { reconcileRollout } from "./reconcile";
 
 /** Runs late, when the state of the members and any membership change are known. */

@@ -8,7 +8,7 @@ import {
   buildVoterConfiguration,
 } from "../../../test/kit/controller/observedInstances";
 import { decideRolloutStep, type RolloutInput, type RolloutStep } from "./decide";
-import { planRollingRestart } from "../../core/run/restarts";
+import { planRollingRestart } from "../../core/restarts/restarts";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { buildClusterMembers } from "../../core/cluster/members/members";
 

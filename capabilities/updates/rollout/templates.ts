@@ -6,16 +6,16 @@ import { ANNOTATION } from "../../../api/kinds/labels";
 import { sortInRestartOrder } from "../../../api/plan/rollout";
 import { containsDesiredFields } from "../../../lib/kube/apply";
 import { toObjectRef } from "../../../lib/kube/objects";
-import { isRestartingWithTemplate, isTemplateHeld } from "../../core/cluster/heldTemplate";
+import { isRestartingWithTemplate, isTemplateHeld } from "../../core/cluster/pods/heldTemplate";
 import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
-import { STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/startupOptions";
-import type { ReconcileContext } from "../../core/run/context";
-import type { ObservedClusterState } from "../../core/run/observed";
-import { dryRunWorkload } from "../../core/run/preflight/admission";
-import { checkStatefulSet, isRunningMysql } from "../../core/run/preflight/check";
-import type { PreflightHold } from "../../core/run/preflight/replacement";
-import type { Reconciler } from "../../core/run/reconciler";
-import { PartialReconcileError } from "../../core/run/runReconcilers";
+import { STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/options/startupOptions";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { dryRunWorkload } from "../../core/restarts/preflight/admission";
+import { checkStatefulSet, isRunningMysql } from "../../core/restarts/preflight/check";
+import type { PreflightHold } from "../../core/reconciler/preflight/replacement";
+import type { Reconciler } from "../../core/reconciler/reconciler";
+import { PartialReconcileError } from "../../core/loop/runReconcilers";
 
 /** Runs before the reconcilers that patch StatefulSets, whose changes it would otherwise overwrite. */
 export const templatesReconciler: Reconciler = {

@@ -1,7 +1,7 @@
 /** Builds and formats the result of an audit. Pure. */
 import { isRuleExempted, type NamespacePolicy } from "../../../api/policy/namespacePolicy";
 import { findAllViolations, type PolicyViolation } from "../../../api/policy/rules";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import type { TextColouriser } from "../framework/output";
 import type { AuditSubject } from "./observe";
 

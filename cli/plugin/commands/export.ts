@@ -1,4 +1,4 @@
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { formatBytes, TransferProgress } from "../dumps/progress";
 import { defineCommand } from "../framework/command";
 import type { FlagDefinitions } from "../framework/flags";

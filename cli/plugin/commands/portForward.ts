@@ -1,7 +1,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand, type CommandInvocation } from "../framework/command";

@@ -1,5 +1,5 @@
 import { matchesSessionFilter, type Session, type SessionFilter } from "../../../api/wire/sessions";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { confirmByTypingName, YES_FLAG } from "../actions/confirm";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand, type CommandInvocation } from "../framework/command";

@@ -1,6 +1,6 @@
 import { formatQuantity } from "../../../api/kinds/quantity";
 import { CHANGE_KINDS, type FoundTransaction } from "../../../api/wire/transactionSearch";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand } from "../framework/command";
 import { CliError, createUsageError } from "../framework/errors";

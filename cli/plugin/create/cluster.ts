@@ -3,7 +3,7 @@ import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcl
 import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { createUsageError } from "../framework/errors";
 
 const { instances, storage, resources } = MySQLClusterDefaults;

@@ -8,7 +8,7 @@ import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { filterDump } from "../../../lib/sqlDump/importFilter";
 import { dumpTableRows, ROW_CLIENT_FLAGS, ROW_SESSION_SQL, type RowClient } from "../../../lib/sqlDump/rows";
 import { fillDumpSkeleton } from "../../../lib/sqlDump/skeleton";

@@ -1,6 +1,6 @@
 /** Loads a local dump. The whole file is checked first, so that a damaged or unsuitable one changes nothing. */
-import { getErrorMessage } from "../../../lib/errorMessage";
-import { formatCount } from "../../../lib/formatCount";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { formatCount } from "../../../utils/formatCount";
 import { StatementRejectedError, VERBATIM_FLAGS } from "../../../lib/sqlDump/client";
 import { filterDump } from "../../../lib/sqlDump/importFilter";
 import { explainSqlError } from "../../../lib/sqlDump/sqlErrorHints";

@@ -1,6 +1,6 @@
 /** Summarises what the statements of a dump do, before an import and after one that failed. Pure. */
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { isRowStatement, type SqlPiece, type SqlStatement } from "../../../lib/sqlDump/statements";
 
 /** Statements hold each byte of a name as one character. */

@@ -1,7 +1,7 @@
 /** Parses a command's arguments and flags. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { parseDurationMs } from "../../../api/kinds/duration";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { createUsageError } from "./errors";
 import {
   GLOBAL_FLAGS,

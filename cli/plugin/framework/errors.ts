@@ -1,5 +1,5 @@
 /** Converts errors to a one-line message and an exit code. */
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { KubeError } from "../../../lib/kube/port";
 
 /** Scripts depend on these codes, which are listed in docs/kubectl.md. */

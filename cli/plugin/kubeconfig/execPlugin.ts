@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { isatty } from "node:tty";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { CliError } from "../framework/errors";
 import type { KubeconfigClusterEntry, KubeconfigExecEntry } from "./file";
 import type { EnvironmentVariables } from "./resolve";

@@ -1,7 +1,7 @@
 /** Parses one kubeconfig file. */
 import { dirname, resolve, sep } from "node:path";
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
-import { isJsonObject } from "../../../lib/isJsonObject";
+import { isJsonObject } from "../../../utils/isJsonObject";
 import { CliError } from "../framework/errors";
 
 export interface KubeconfigClusterEntry {

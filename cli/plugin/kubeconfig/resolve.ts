@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { delimiter, join } from "node:path";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { CliError, createUsageError } from "../framework/errors";
 import type { GlobalFlagValues } from "../framework/flags";
 import {

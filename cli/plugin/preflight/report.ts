@@ -3,7 +3,7 @@ import { getExternalSourceSpec } from "../../../api/kinds/bootstrap";
 import { LABEL } from "../../../api/kinds/labels";
 import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { parseMigrationReportLine, type MigrationReport } from "../../../api/wire/migrationReport";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { toObjectRef, type Pod } from "../../../lib/kube/objects";
 import type { CliKubeClient } from "../framework/command";
 import { formatYamlDocuments } from "../framework/output";

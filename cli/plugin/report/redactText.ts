@@ -2,7 +2,7 @@
  * Redacts passwords, keys, hashes, SQL statements and personal data from text. It errs on the side of
  * redacting: a missing detail can be requested later, but a leaked password cannot be recalled.
  */
-import { isJsonObject } from "../../../lib/isJsonObject";
+import { isJsonObject } from "../../../utils/isJsonObject";
 
 const HIDDEN = "[hidden]";
 

@@ -1,6 +1,6 @@
 /** Formats sessions for the plugin and the console. Pure. */
 import type { Session, SessionList } from "../../../api/wire/sessions";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { formatTextTable } from "../framework/output";
 import { formatShortDuration } from "../framework/times";
 

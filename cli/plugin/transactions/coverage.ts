@@ -9,7 +9,7 @@ import {
   type GtidSet,
 } from "../../../api/mysql/gtid";
 import type { SearchCoverage, TransactionFilter } from "../../../api/wire/transactionSearch";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { formatUtcTimestamp } from "../framework/times";
 import type { SearchSource } from "./sources";
 

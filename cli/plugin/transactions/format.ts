@@ -2,7 +2,7 @@
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
 import { formatTableName } from "../../../api/mysql/tableName";
 import type { FoundTransaction, TransactionChange } from "../../../api/wire/transactionSearch";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import type { NamespacedName } from "../actions/names";
 import { formatUtcTimestamp } from "../framework/times";
 import { formatRfc3339Time } from "../restore/parseTime";

@@ -1,7 +1,7 @@
 /** Runs the search of one pod through `kubectl exec`, and reads its messages. */
 import { BUNDLE_CHECK_OUTPUT } from "../../../api/wire/agentUpdate";
 import type { FoundTransaction, SearchCoverage, SearchMessage } from "../../../api/wire/transactionSearch";
-import { isJsonObject } from "../../../lib/isJsonObject";
+import { isJsonObject } from "../../../utils/isJsonObject";
 import type { StreamingProcess } from "../framework/command";
 import { CLI_EXIT_CODES, CliError } from "../framework/errors";
 

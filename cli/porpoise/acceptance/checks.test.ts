@@ -180,7 +180,7 @@ test("the image check reports the series, and only those optional files that the
 
 test("the image check requires every plugin that the agent loads, with a valid shell script", () => {
   const plugins = /^plugin_load_add=(.*)$/m
-    .exec(readFile("agent/replication/testdata/my.cnf"))?.[1]
+    .exec(readFile("agent/raft/mysqld/testdata/my.cnf"))?.[1]
     ?.split(";");
   const required = IMAGE_FILES.filter(({ name, isOptional }) => name.endsWith(".so") && !isOptional);
   expect(required.map(({ name }) => name).sort()).toEqual(plugins?.sort());

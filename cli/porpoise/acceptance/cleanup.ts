@@ -4,7 +4,7 @@ import type { V1PersistentVolume } from "@kubernetes/client-node";
 import { MYSQLBACKUP_KIND } from "../../../api/kinds/mysqlbackup";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { toObjectRef, type KubeObject, type Pod, type TypedKubeObject } from "../../../lib/kube/objects";
 import { buildRunningProgress, buildSucceededProgress } from "../../plugin/actions/progress";
 import { CliError } from "../../plugin/framework/errors";

@@ -4,7 +4,7 @@ import { AGENT_HEALTH_PORT } from "../../../api/wire/agent";
 import { SLOW_FSYNC_MS } from "../../../api/wire/diskProbe";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { buildRunningProgress, buildSucceededProgress } from "../../plugin/actions/progress";
 import { callAgentViaExec } from "../../plugin/framework/agent";
 import { CliError } from "../../plugin/framework/errors";

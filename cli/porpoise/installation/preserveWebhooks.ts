@@ -1,6 +1,6 @@
 /**
  * Carries the webhook URL and CA bundle over from the installed release. The manifests contain no certificate
- * or key: the controller generates both and publishes the CA (capabilities/core/installation). `kubectl apply` and
+ * or key: the controller generates both and publishes the CA (capabilities/core/startup). `kubectl apply` and
  * Helm leave that value alone. This installer's server-side apply owns the fields that earlier releases wrote
  * and would remove them, so it repeats the current values.
  */

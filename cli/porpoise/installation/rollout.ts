@@ -1,5 +1,5 @@
 /** Waits until a Deployment's new pods are available and its old pods are gone. */
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { setTimeout as sleep } from "node:timers/promises";
 import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";

@@ -3,7 +3,7 @@
  * CRDs are kept, because deleting a CRD deletes all of its objects. The plan is printed first, and if
  * clusters exist the user must pass --keep-clusters.
  */
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import {
   describeObjectRef,
   toObjectRef,

@@ -1,5 +1,5 @@
 /** Inspects the Kubernetes cluster without changing it. */
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import type { V1Node, V1StorageClass } from "@kubernetes/client-node";
 import type { KubeObject, Pod } from "../../../lib/kube/objects";
 import type { CliKubeClient } from "../../plugin/framework/command";

@@ -11,8 +11,8 @@ import type { ExternalLinkSource } from "../../../api/wire/link";
 import { EXTERNAL_SERVER_ID } from "../../../api/wire/externalServer";
 import type { DataVerificationReport } from "../../../api/wire/verification";
 import { bundlePodPrograms } from "../../../scripts/images/bundle";
-import { resolveMysqlClientCommands } from "../../dumps/clients";
-import { ExternalTestServer } from "../../process/externalServer";
+import { resolveMysqlClientCommands } from "../../kit/dumps/clients";
+import { ExternalTestServer } from "../../kit/migration/externalServer";
 import { LoopbackService } from "../../kit/applications/service";
 import type { ApplicationTestCluster } from "../../kit/applications/target";
 import {
@@ -22,7 +22,7 @@ import {
   formatMsAsSeconds,
   runTimedStep,
 } from "../../kit/command/terminal";
-import { writeMysqldWrapperScript, startBackupJobProcess } from "../../kit/process/backupJob";
+import { writeMysqldWrapperScript, startBackupJobProcess } from "../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../kit/process/cluster";
 import { prepareMysqlPackage, TESTED_MYSQL_SERIES } from "../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../kit/process/options";

@@ -1,7 +1,7 @@
 /** Runs two instances and a witness with a given amount of data as local processes, without Kubernetes. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { connectToMysqld } from "../../../agent/mysqld/connect";
+import { connectToMysqld } from "../../../agent/mysqld/connections/connect";
 import type { BackupStoreConfig } from "../../../api/wire/backups";
 import { POD_ENV } from "../../../api/wire/paths";
 import {
@@ -9,7 +9,7 @@ import {
   prepareRestoreJobConfig,
   startBackupJobProcess,
   type BackupJobProcess,
-} from "../../kit/process/backupJob";
+} from "../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,

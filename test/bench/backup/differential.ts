@@ -5,12 +5,8 @@
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { connectToMysqld } from "../../../agent/mysqld/connect";
-import {
-  buildJobMysqldConfig,
-  COPIED_DATA_MYSQLD_OPTIONS,
-  JobMysqld,
-} from "../../../workloads/backup/physical/mysqld";
+import { connectToMysqld } from "../../../agent/mysqld/connections/connect";
+import { buildJobMysqldConfig, COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../../workloads/job/mysqld";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
 import {
   publishBenchmarkResult,
@@ -28,7 +24,7 @@ import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../kit/process/backupJob";
+} from "../../kit/backup/backupJob";
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../kit/process/cluster";
 import { installMysqlPackage } from "../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../kit/process/options";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { setPriority } from "node:os";
 import type { JobProgress } from "../../../api/wire/jobProgress";
 import type { BackupJobResult } from "../../../api/wire/backups";
-import type { BackupJobProcess } from "../../kit/process/backupJob";
+import type { BackupJobProcess } from "../../kit/backup/backupJob";
 import { sleep } from "../../kit/waits";
 
 const POLL_INTERVAL_MS = 200;

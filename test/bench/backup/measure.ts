@@ -14,10 +14,10 @@ import {
 } from "../../../api/mysql/gtid";
 import { formatThrownValue } from "../../kit/errors";
 import { printProgressLine, runTimedStep } from "../../kit/command/terminal";
-import { ArchiverProcess } from "../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../kit/backup/archiveJob";
 import { TEST_MYSQL_ACCOUNTS, LOOPBACK_PORTS, type LoopbackInstance } from "../../kit/process/instance";
 import { waitUntil } from "../../kit/waits";
-import { queryExecutedGtidText } from "../../process/checksums";
+import { queryExecutedGtidText } from "../../kit/process/checksums";
 import { runWriteLoad } from "../cost/load";
 import type { BackupMeasurements } from "./results";
 import { getPrimaryConnectionOptions, type BackupBenchmarkCluster } from "./cluster";

@@ -11,7 +11,7 @@ import {
   NON_DURABLE_MYSQLD_OPTIONS,
   JobMysqld,
   buildJobMysqldConfig,
-} from "../../../workloads/backup/physical/mysqld";
+} from "../../../workloads/job/mysqld";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
 import {
   publishBenchmarkResult,
@@ -20,7 +20,7 @@ import {
   type BenchmarkResultRow,
 } from "../../kit/command/result";
 import { printCompletedStep, printProgressLine, runTimedStep } from "../../kit/command/terminal";
-import { prepareBackupJobConfig, prepareRestoreJobConfig } from "../../kit/process/backupJob";
+import { prepareBackupJobConfig, prepareRestoreJobConfig } from "../../kit/backup/backupJob";
 import type { LoopbackCluster, LoopbackInstance } from "../../kit/process/cluster";
 import {
   BENCHMARK_MYSQL_OPTIONS,

@@ -25,7 +25,7 @@ import {
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../kit/process/cluster";
 import { buildMysqlProgramCommand } from "../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../kit/process/options";
-import { runTransactionsCommand } from "../../kit/process/transactionSearch";
+import { runTransactionsCommand } from "../../kit/backup/transactionSearch";
 import { listProcessTree, readAnonymousMemory, readProcFile } from "./jobProfile";
 
 const MIB = 2 ** 20;

@@ -25,7 +25,7 @@ export const formatBaselineHostname = ({ name, namespace }: BaselineClusterRef, 
 type Settings = Readonly<Record<string, string>>;
 
 /**
- * Matches the agent's settings (agent/mysqld/config.ts) for a MySQLCluster with the default 1 GiB of memory.
+ * Matches the agent's settings (agent/mysqld/config/config.ts) for a MySQLCluster with the default 1 GiB of memory.
  */
 const COMMON_SETTINGS: Settings = {
   datadir: "/data/mysql",

@@ -3,7 +3,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import {
   issueCertificate,
   createCertificateAuthority,
-} from "../../../capabilities/core/cluster/certificates";
+} from "../../../capabilities/core/cluster/secrets/certificates";
 import { getSandboxKubeClient, readServiceIp } from "../../kit/cluster/read";
 import { ensureNamespace, deleteNamespace } from "../../kit/cluster/create";
 import { sleep, waitFor } from "../../kit/waits";

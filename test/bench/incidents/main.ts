@@ -20,7 +20,7 @@
 import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { isSandboxRunning, startSandbox } from "../../../sandbox/lifecycle";
 import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { describeHostMachine, publishBenchmarkResult, TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";

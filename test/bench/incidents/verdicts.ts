@@ -2,7 +2,7 @@
  * Judges one build's trials against the goal of each row. Times are compared only with other times of the same
  * build and run, so a verdict does not depend on the machine's speed.
  */
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { computePercentiles } from "../../kit/command/percentiles";
 import type { IncidentName } from "./plan";
 import type { IncidentRecord } from "./record";

@@ -10,7 +10,7 @@ import { TESTED_MYSQL_SERIES } from "../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../kit/process/options";
 import { startReplicationLinkProcess } from "../../kit/process/siteLink";
 import { sleep } from "../../kit/waits";
-import { ExternalTestServer } from "../../process/externalServer";
+import { ExternalTestServer } from "../../kit/migration/externalServer";
 import { copyWithPorpoise, SOURCE, type CopyRequest } from "./copiers";
 import { measureProcessUsage, type ProcessUsage } from "./processUsage";
 

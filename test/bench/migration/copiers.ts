@@ -11,12 +11,12 @@ import {
   createDatadirFromSql,
   PARALLEL_LOAD_OPTIONS,
   SQL_LOADER_ACCOUNT,
-} from "../../../workloads/backup/dump/createDatadir";
-import { chooseLoadSessionCount } from "../../../workloads/backup/dump/sessionPool";
-import { resolveRestoreDestination } from "../../../workloads/backup/physical/target";
-import { resolveMysqlClientCommands } from "../../dumps/clients";
+} from "../../../workloads/dump/createDatadir";
+import { chooseLoadSessionCount } from "../../../workloads/dump/sessionPool";
+import { resolveRestoreDestination } from "../../../workloads/dataDirectory/target";
+import { resolveMysqlClientCommands } from "../../kit/dumps/clients";
 import { DebianPackageSet } from "../../kit/debian";
-import { startBackupJobProcess, writeMysqldWrapperScript } from "../../kit/process/backupJob";
+import { startBackupJobProcess, writeMysqldWrapperScript } from "../../kit/backup/backupJob";
 import { buildMysqlProgramCommand, prepareMysqlPackage } from "../../kit/process/mysqlPackage";
 import type { BenchmarkDataset } from "./dataset";
 

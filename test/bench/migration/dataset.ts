@@ -1,6 +1,6 @@
 /** Generates a shop's database, with the kinds of keys and columns that affect the speed of a copy. */
 import type { RowDataPacket } from "mysql2/promise";
-import type { ExternalTestServer } from "../../process/externalServer";
+import type { ExternalTestServer } from "../../kit/migration/externalServer";
 
 const BATCH_ROWS = 1_000;
 const TIME = "'2026-01-01' + INTERVAL n SECOND";

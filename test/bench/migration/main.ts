@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ExternalLinkSource } from "../../../api/wire/link";
 import { bundlePodPrograms } from "../../../scripts/images/bundle";
-import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../kit/dumps/clients";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { computePercentiles } from "../../kit/command/percentiles";
 import {
@@ -23,7 +23,7 @@ import {
 import { printProgressLine, reportCommandFailure, runTimedStep } from "../../kit/command/terminal";
 import { TEST_MYSQL_ACCOUNTS } from "../../kit/process/cluster";
 import { installMysqlPackage, TESTED_MYSQL_SERIES } from "../../kit/process/mysqlPackage";
-import { ExternalTestServer } from "../../process/externalServer";
+import { ExternalTestServer } from "../../kit/migration/externalServer";
 import { measureCatchUpRates } from "./catchUp";
 import {
   copyWithMydumper,

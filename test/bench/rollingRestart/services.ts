@@ -1,6 +1,6 @@
 /** Emulates kube-proxy's iptables mode inside the harness's network namespace. */
-import { readEndpointSliceFile } from "../../../agent/publish";
-import { runHostCommand } from "../../faults/command";
+import { readEndpointSliceFile } from "../../../agent/routing/publish";
+import { runHostCommand } from "../../kit/faults/command";
 import { sleep } from "../../kit/waits";
 
 /** Unused addresses on the harness's bridge. */

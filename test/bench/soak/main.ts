@@ -3,7 +3,7 @@
  * percentage (LEDGER=1 records its schedules). No fault is injected, so there must be no election, and every
  * acknowledged row must reach every instance. Writes out/soak.json.
  */
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { waitForHealthyCluster, type ClusterRef } from "../../kit/cluster/read";
 import { applyExampleCluster } from "../../kit/cluster/create";
 import { getPrimaryAndTerm } from "../../kit/faults/incident";

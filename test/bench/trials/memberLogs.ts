@@ -1,7 +1,7 @@
 /** Keeps the evidence of a trial that went wrong, before its cluster is repaired or deleted. */
 import { mkdirSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { saveFailureDiagnostics } from "../../e2e/diagnostics";
+import { saveFailureDiagnostics } from "../../e2e/support/diagnostics";
 import type { ClusterRef } from "../../kit/cluster/read";
 import { TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
 

@@ -25,7 +25,7 @@ export type OutagePhase = (typeof OUTAGE_PHASES)[number];
 
 export type OutagePhaseDurations = Readonly<Partial<Record<OutagePhase, number>>>;
 
-/** Maps the agent's promotion stages (agent/raftTopology/member.ts), in order, to outage phases. */
+/** Maps the agent's promotion stages (agent/raft/loop/member.ts), in order, to outage phases. */
 const STAGES: readonly (readonly [stage: string, phase: OutagePhase])[] = [
   ["preCandidate", "votes"],
   ["candidate", "votes"],

@@ -1,7 +1,7 @@
 /** Writes numbered rows through a mysql2 pool, without setting any timeout. See index.ts. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { createPool } from "mysql2/promise";
-import { getErrorMessage } from "../../../lib/errorMessage";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import type { DefaultClientSettings } from "./index";
 
 const { login, ca, insert, run, writers, maxRows, pauseMs } = JSON.parse(

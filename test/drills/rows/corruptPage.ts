@@ -4,7 +4,7 @@ import { resolvePodPathOnHost } from "../../../sandbox/faults";
 import { connectWithCredentials, readApplicationCredentials } from "../../kit/clients/access";
 import { readCluster, readInstancePods, readServiceEndpoints } from "../../kit/cluster/read";
 import type { InstancePodSnapshot } from "../../kit/cluster/snapshot";
-import { buildVictimScanSql, buildVictimTableSql, damagePage } from "../../kit/corruptPage";
+import { buildVictimScanSql, buildVictimTableSql, damagePage } from "../../kit/faults/corruptPage";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
 import { BASE_SPEC } from "../drillCluster";

@@ -7,7 +7,7 @@ import { isProcessAlive, readProcessStartTime } from "../../../sandbox/processes
 import { readApplicationCredentials } from "../../kit/clients/access";
 import { findLongestWriteGap } from "../../kit/clients/outage";
 import { readCluster, readInstancePods } from "../../kit/cluster/read";
-import { buildVictimScanSql } from "../../kit/corruptPage";
+import { buildVictimScanSql } from "../../kit/faults/corruptPage";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
 import { BASE_SPEC } from "../drillCluster";

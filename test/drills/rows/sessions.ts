@@ -1,7 +1,7 @@
 /** Incidents and ordinary load that SQL sessions cause. */
 import type { Connection } from "mysql2/promise";
 import { expect } from "vitest";
-import { writeErrantTransaction } from "../../e2e/errantTransaction";
+import { writeErrantTransaction } from "../../e2e/support/errantTransaction";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
 import { BASE_SPEC } from "../drillCluster";

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
 import { healPodPartitions, partitionPod } from "../../../sandbox/faults";
-import { findReplicationLinkPod, waitUntilReplicating } from "../../e2e/replicaClusters";
+import { findReplicationLinkPod, waitUntilReplicating } from "../../e2e/support/replicaClusters";
 import type { ClusterRef } from "../../kit/cluster/read";
 import type { DrillContext } from "../context";
 import type { Drill, DrillStage } from "../drill";

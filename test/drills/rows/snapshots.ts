@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
 import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/csi";
-import { queryPrimary } from "../../e2e/backups";
+import { queryPrimary } from "../../e2e/support/backups";
 import { deleteCluster } from "../../kit/cluster/create";
 import {
   archiveAllCommits,

@@ -10,15 +10,15 @@ import {
   createBackupClaim,
   queryPrimary,
   RESTORE_TIMEOUT_MS,
-} from "../backups";
-import { waitForClusterMembers, patchClusterSpec } from "../members";
+} from "../support/backups";
+import { waitForClusterMembers, patchClusterSpec } from "../support/members";
 import {
   E2E_NAMESPACE,
   clusterTest,
   SHOP_CLUSTER,
   runUnderWriteLoad,
   LIGHT_WRITE_LOAD,
-} from "../sharedCluster";
+} from "../support/sharedCluster";
 
 const COPY: ClusterRef = { namespace: E2E_NAMESPACE, name: "shop-copy" };
 const BACKUP = "shop-today";

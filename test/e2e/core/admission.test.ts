@@ -6,8 +6,8 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { kubectl } from "../../../sandbox/kube";
-import { patchClusterSpec } from "../members";
-import { E2E_NAMESPACE, SHOP_CLUSTER, ensureHealthyCluster } from "../sharedCluster";
+import { patchClusterSpec } from "../support/members";
+import { E2E_NAMESPACE, SHOP_CLUSTER, ensureHealthyCluster } from "../support/sharedCluster";
 
 const captureRejection = async (work: Promise<string>): Promise<string> =>
   work.then(

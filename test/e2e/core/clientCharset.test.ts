@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { kubectl } from "../../../sandbox/kube";
-import { E2E_NAMESPACE, clusterTest, ensureHealthyCluster } from "../sharedCluster";
+import { E2E_NAMESPACE, clusterTest, ensureHealthyCluster } from "../support/sharedCluster";
 
 clusterTest("a plain mysql client in the pod uses utf8mb4", async () => {
   await ensureHealthyCluster();

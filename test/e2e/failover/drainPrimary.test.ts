@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { PRIMARY_FAULT_INJECTORS, measureFaultImpact } from "../../kit/faults/incident";
 import { findWritablePrimary } from "../../kit/cluster/snapshot";
 import { waitFor } from "../../kit/waits";
-import { readFirstPrimaryChangeReason } from "../members";
+import { readFirstPrimaryChangeReason } from "../support/members";
 import {
   expectFailover,
   readSharedClusterView,
@@ -13,7 +13,7 @@ import {
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../sharedCluster";
+} from "../support/sharedCluster";
 
 /** Returns the phase that the primary reports while it keeps serving in a terminating pod. */
 const waitForEvictedPrimary = (): Promise<string> =>

@@ -4,7 +4,7 @@
  */
 import { expect } from "vitest";
 import { PRIMARY_FAULT_INJECTORS, measureFaultImpact } from "../../kit/faults/incident";
-import { expectFailover, SHOP_CLUSTER, clusterTest, runUnderWriteLoad } from "../sharedCluster";
+import { expectFailover, SHOP_CLUSTER, clusterTest, runUnderWriteLoad } from "../support/sharedCluster";
 
 clusterTest("fails over when the primary's node is disconnected, and the old primary rejoins", () =>
   runUnderWriteLoad({}, async (writers) => {

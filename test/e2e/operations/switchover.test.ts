@@ -1,9 +1,9 @@
 /** Tests a switchover requested with a MySQLOperation. */
 import { expect } from "vitest";
 import { getPrimaryAndTerm } from "../../kit/faults/incident";
-import { runExampleOperation } from "../operations";
-import { clusterTest, runUnderWriteLoad, ensureHealthyCluster } from "../sharedCluster";
-import { checkWriteGap } from "../writeGap";
+import { runExampleOperation } from "../support/operations";
+import { clusterTest, runUnderWriteLoad, ensureHealthyCluster } from "../support/sharedCluster";
+import { checkWriteGap } from "../support/writeGap";
 
 clusterTest("a switchover operation changes the primary and records its requester and result", () =>
   runUnderWriteLoad({}, async (writers) => {

@@ -1,16 +1,16 @@
 /** Adds and removes a voter with `kubectl scale` under load. */
 import { expect } from "vitest";
 import { waitForHealthyCluster, readClusterEvents } from "../../kit/cluster/read";
-import { listClusterClaims } from "../leftovers";
-import { waitForClusterMembers, listInstanceNames, scaleCluster } from "../members";
+import { listClusterClaims } from "../support/leftovers";
+import { waitForClusterMembers, listInstanceNames, scaleCluster } from "../support/members";
 import {
   SHOP_CLUSTER,
   clusterTest,
   runUnderWriteLoad,
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
-} from "../sharedCluster";
-import { checkWriteGap } from "../writeGap";
+} from "../support/sharedCluster";
+import { checkWriteGap } from "../support/writeGap";
 
 clusterTest("scaling from 3 to 4 instances and back loses no row and retains the volume", () =>
   runUnderWriteLoad(LIGHT_WRITE_LOAD, async (writers) => {

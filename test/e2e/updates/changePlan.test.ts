@@ -6,7 +6,7 @@ import { waitFor } from "../../kit/waits";
 import { getSandboxPaths } from "../../../sandbox/config";
 import { kubectl } from "../../../sandbox/kube";
 import { runHostCommand } from "../../../scripts/lib/run";
-import { waitForClusterMembers, listInstanceNames, patchClusterSpec } from "../members";
+import { waitForClusterMembers, listInstanceNames, patchClusterSpec } from "../support/members";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -15,8 +15,8 @@ import {
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../sharedCluster";
-import { checkWriteGap } from "../writeGap";
+} from "../support/sharedCluster";
+import { checkWriteGap } from "../support/writeGap";
 
 const VOTERS = listInstanceNames(SHOP_CLUSTER, 3);
 const CHANGE = { config: { innodb_page_cleaners: 3, max_connections: 177 } };

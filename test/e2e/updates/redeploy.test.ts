@@ -15,8 +15,13 @@ import {
   expectControllerReconciles,
   expectNoRestartOrFailover,
   snapshotClusterPods,
-} from "../operatorUpgrade";
-import { SHOP_CLUSTER, clusterTest, HEALTHY_TIMEOUT_MS, ensureHealthyCluster } from "../sharedCluster";
+} from "../support/operatorUpgrade";
+import {
+  SHOP_CLUSTER,
+  clusterTest,
+  HEALTHY_TIMEOUT_MS,
+  ensureHealthyCluster,
+} from "../support/sharedCluster";
 
 const BUNDLE = join(CHECKOUT_ROOT, "dist/pepr-porpoise.js");
 /** Longer than the deploy command's own timeouts. */

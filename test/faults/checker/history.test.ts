@@ -1,6 +1,6 @@
 /** Tests that the linearizability checker rejects each kind of anomaly and accepts valid histories. */
 import { beforeAll, expect, test } from "vitest";
-import { buildLinearizabilityChecker, checkLinearizability, type HistoryOperation } from "../history";
+import { buildLinearizabilityChecker, checkLinearizability, type HistoryOperation } from "../members/history";
 
 let checker: string;
 beforeAll(async () => {

@@ -4,11 +4,11 @@
  */
 import type { Connection } from "mysql2/promise";
 import { TEST_MYSQL_ACCOUNTS } from "../../kit/process/cluster";
-import type { FaultTestCluster } from "../cluster";
-import { waitUntil } from "../command";
+import type { FaultTestCluster } from "../members/cluster";
+import { waitUntil } from "../../kit/faults/command";
 import { sleep } from "../../kit/waits";
-import type { FaultTestMember } from "../member";
-import { partitionFromPeers, healPartition } from "../network";
+import type { FaultTestMember } from "../members/member";
+import { partitionFromPeers, healPartition } from "../../kit/faults/network";
 
 export interface StatementScenarioContext {
   readonly cluster: FaultTestCluster;

@@ -4,8 +4,8 @@ import type { Duplex } from "node:stream";
 import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { EVENT_HEADER_BYTES } from "../../../api/mysql/binlog";
 import { parseGtidSet } from "../../../api/mysql/gtid";
-import { encodeBinlogDumpGtidCommand } from "../../../workloads/backup/archiver/encode";
-import { getConnectionSocket } from "../../../workloads/backup/archiver/source";
+import { encodeBinlogDumpGtidCommand } from "../../../workloads/binlog/encode";
+import { getConnectionSocket } from "../../../workloads/binlog/source";
 import { sleep } from "../waits";
 
 export const BINLOG_PASSWORD = "binlog-pw";

@@ -2,7 +2,7 @@
  * Checks that every acknowledged row is on every instance and that all instances are identical (I1, I10).
  * Each instance is read directly, over TLS at its pod's address.
  */
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
 import { resourceNames } from "../../../api/kinds/names";
 import { readApplicationCredentials } from "./access";

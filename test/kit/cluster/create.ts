@@ -1,7 +1,7 @@
 /** Creates and deletes clusters for tests and measurements. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";

@@ -1,5 +1,5 @@
 /** Console output for commands: short aligned lines, coloured on a terminal. */
-import { formatCount } from "../../../lib/formatCount";
+import { formatCount } from "../../../utils/formatCount";
 import { formatThrownValue } from "../errors";
 
 const colours = process.stdout.isTTY && process.env["NO_COLOR"] === undefined;

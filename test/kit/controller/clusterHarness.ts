@@ -6,7 +6,7 @@ import { createTestReconcilers } from "./reconcilers";
 import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { KubeObjectApplier } from "../../../lib/kube/apply";
 import type { KubeObject } from "../../../lib/kube/objects";
-import { reconcileCluster } from "../../../capabilities/core/run/reconcile";
+import { reconcileCluster } from "../../../capabilities/core/loop/reconcile";
 import {
   FakeAgents,
   FakeKube,
@@ -15,7 +15,7 @@ import {
   buildSampleCluster,
   SAMPLE_CONTROLLER_SETTINGS,
 } from "./fakes";
-import type { ReconcileDependencies } from "../../../capabilities/core/run/dependencies";
+import type { ReconcileDependencies } from "../../../capabilities/core/loop/dependencies";
 
 export const SAMPLE_VOTER_NAMES = ["shop-0", "shop-1", "shop-2"];
 

@@ -13,8 +13,11 @@ import type { OperationDependencies } from "../../../capabilities/operations/sto
 import type { ReadPoolCache } from "../../../capabilities/scaling/pools/readPoolCache";
 import { createReadPoolReconciler } from "../../../capabilities/scaling/pools/reconciler";
 import { describeReconcilers } from "../../../capabilities/permissions";
-import type { Reconciler } from "../../../capabilities/core/run/reconciler";
-import { RECONCILER_DEPENDENCIES, type ReconcilerName } from "../../../capabilities/core/run/reconcilerOrder";
+import type { Reconciler } from "../../../capabilities/core/reconciler/reconciler";
+import {
+  RECONCILER_DEPENDENCIES,
+  type ReconcilerName,
+} from "../../../capabilities/core/reconciler/reconcilerOrder";
 import {
   createAccountAccessReconciler,
   type ClusterAccountRegistry,

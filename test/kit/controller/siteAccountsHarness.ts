@@ -7,7 +7,7 @@ import {
   type AccountControllerDependencies,
 } from "../../../capabilities/accounts/users/accountController";
 import type { AccountResource } from "../../../capabilities/accounts/users/resources";
-import { decodeSecretValue } from "../../../capabilities/core/cluster/secrets";
+import { decodeSecretValue } from "../../../capabilities/core/cluster/secrets/secrets";
 import type { Secret } from "../../../lib/kube/objects";
 import { SAMPLE_PRIMARY_AGENT } from "./accountsHarness";
 import { buildSampleCluster, FakeKube, SAMPLE_CONTROLLER_SETTINGS } from "./fakes";

@@ -3,13 +3,13 @@ import { BackupHistoryCache } from "../../../capabilities/backup/backups/history
 import { createOpenBackupIndex } from "../../../capabilities/backup/backups/reconciler";
 import { createTestReconcilers } from "./reconcilers";
 import type { DefaultedCluster } from "../../../capabilities/core/cluster/cluster";
-import type { ObservedClusterState } from "../../../capabilities/core/run/observed";
-import { buildStatusChangeEvents as eventsBy } from "../../../capabilities/core/run/status/events";
-import type { ClusterStatus } from "../../../capabilities/core/run/status/facts";
+import type { ObservedClusterState } from "../../../capabilities/core/reconciler/observed";
+import { buildStatusChangeEvents as eventsBy } from "../../../capabilities/core/status/events";
+import type { ClusterStatus } from "../../../capabilities/core/reconciler/statusFacts";
 import {
   buildClusterStatus as statusBy,
   type ClusterStatusInput,
-} from "../../../capabilities/core/run/status/status";
+} from "../../../capabilities/core/status/status";
 
 const BACKUPS = { open: createOpenBackupIndex(), book: new BackupHistoryCache(), rules: () => [] };
 const RECONCILERS = createTestReconcilers({ backups: BACKUPS });

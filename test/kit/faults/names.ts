@@ -1,6 +1,6 @@
 /**
  * The fault names that `FAULT=` accepts and reports use. Each harness supports a subset: incident.ts and
- * inject.ts inject faults on Kubernetes, and test/faults/faults.ts without it.
+ * inject.ts inject faults on Kubernetes, and test/faults/members/faults.ts without it.
  */
 export const FAULT_DESCRIPTIONS = {
   "mysqld-sigkill": "mysqld is killed",

@@ -1,13 +1,13 @@
 /** Serves the controller's real metrics registry in tests. */
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { HealthServer } from "../../../capabilities/core/installation/healthServer";
+import { HealthServer } from "../../../capabilities/core/startup/healthServer";
 import type { Registry } from "prom-client";
 import {
   createControllerMetrics,
   type ControllerMetrics,
   type ControllerMetricSources,
-} from "../../../capabilities/core/run/metrics";
+} from "../../../capabilities/core/metrics/metrics";
 
 export interface TestMetricsServer {
   /** The address to scrape. */

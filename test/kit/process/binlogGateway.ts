@@ -6,7 +6,7 @@ import type { BinlogGatewayConfig } from "../../../api/wire/binlogGateway";
 import { LoopbackService } from "../applications/service";
 import { writeCertificates } from "../certificates";
 import { waitUntil } from "../waits";
-import { startBackupJobProcess } from "./backupJob";
+import { startBackupJobProcess } from "../backup/backupJob";
 import { LOOPBACK_PORTS, TEST_MYSQL_ACCOUNTS, type LoopbackCluster } from "./cluster";
 
 export interface LoopbackBinlogGateway {

@@ -8,7 +8,7 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { DesiredMemberRole } from "../../../api/wire/intent";
 import type { createPeerClient } from "../../../agent/peers/client";
 import { POD_ENV } from "../../../api/wire/paths";
-import { AGENT_OVERRIDE_ENV } from "../../../agent/env";
+import { AGENT_OVERRIDE_ENV } from "../../../agent/runtime/env";
 import { queryOnNewConnection } from "./query";
 import type { MysqlPackage } from "./mysqlPackage";
 import { buildImageChrootCommand, chownToPodUser } from "./imageRoot";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
 import type { ClusterLinkSource, ExternalLinkSource, ReplicationLinkConfig } from "../../../api/wire/link";
 import type { LoopbackService } from "../applications/service";
-import { startBackupJobProcess, type BackupJobProcess } from "./backupJob";
+import { startBackupJobProcess, type BackupJobProcess } from "../backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, type LoopbackCluster } from "./cluster";
 
 const REPLICATION_LOGIN = { username: "porpoise_repl", password: TEST_MYSQL_ACCOUNTS.system.password };

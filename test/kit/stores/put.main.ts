@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import type { BackupStoreConfig } from "../../../api/wire/backups";
-import { openBackupStore } from "../../../workloads/backup/store/open";
+import { openBackupStore } from "../../../workloads/store/open";
 
 const CHUNK_BYTES = 64 * 1024;
 const SEVERAL_PARTS_BYTES = 64 * 1024 * 1024;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, vi } from "vitest";
-import { openBackupStore } from "../../../workloads/backup/store/open";
+import { openBackupStore } from "../../../workloads/store/open";
 import {
   DISABLE_CLOUD_METADATA_ENV,
   startAzureBlobServer,

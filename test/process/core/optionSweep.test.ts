@@ -5,8 +5,8 @@
  * code change.
  */
 import { expect, test } from "vitest";
-import { runOptionTrial } from "../../sweep/trial";
-import { groupOptionSettings, isChangeableAfterCreation } from "../../sweep/values";
+import { runOptionTrial } from "../../faults/options/trial";
+import { groupOptionSettings, isChangeableAfterCreation } from "../../faults/options/values";
 import { sampleVariants } from "../../kit/variants";
 
 const SEED = Number(process.env["SEED"] || 20_808);

@@ -6,12 +6,12 @@ import { createConnection, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SupervisorClient } from "../../../agent/mysqld/supervisorClient";
+import { SupervisorClient } from "../../../agent/mysqld/lifecycle/supervisorClient";
 import { installMemoryHolderLibrary } from "../../../agent/supervisor/holder";
 import compiled from "../../../agent/supervisor/holder.json";
 import { compileHolderLibrary, readGccVersion, hashHolderSource } from "../../../scripts/images/holder";
 import { readHostProcess } from "../../../sandbox/processes";
-import { isProcessStopped, waitUntilStopped } from "../../kit/process/freeze";
+import { isProcessStopped, waitUntilStopped } from "../../kit/faults/freeze";
 import { sleep, waitUntil } from "../../kit/waits";
 
 const REPOSITORY = join(__dirname, "../../..");

@@ -5,12 +5,12 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
-import type { SitePrimaryClient } from "../../../capabilities/core/run/siteClients";
+import type { SitePrimaryClient } from "../../../capabilities/core/lookups/siteClients";
 import { switchOverSites } from "../../../capabilities/failover/sites/siteSwitchover";
 import { waitUntil } from "../../kit/waits";
-import { queryExecutedGtidText } from "../checksums";
-import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../twoSites";
-import { measureLongestWriteGapMs, UniqueIdWriter } from "../writers";
+import { queryExecutedGtidText } from "../../kit/process/checksums";
+import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../../kit/process/twoSites";
+import { measureLongestWriteGapMs, UniqueIdWriter } from "../../kit/clients/loopbackWriters";
 
 /** The pause between rows. On a busy machine the standby cannot keep up with unthrottled writers. */
 const PAUSE_MS = 100;

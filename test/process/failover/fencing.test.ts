@@ -3,8 +3,8 @@
  * remaining cases are in test/process/long/failover/semisync.test.ts.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqldLab";
-import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../semiSyncPair";
+import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../../kit/lab/mysqldLab";
+import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../kit/lab/semiSyncPair";
 
 let lab: MysqldLab;
 let pair: SemiSyncPair;

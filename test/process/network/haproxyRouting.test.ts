@@ -11,15 +11,15 @@ import { TEST_MYSQL_ACCOUNTS, type LoopbackCluster, type LoopbackInstance } from
 import { HAPROXY_PACKAGES } from "../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../kit/proxy/processes";
 import { waitUntil } from "../../kit/waits";
-import { connectToEndpoint, identifyRoutedMember as memberBehind } from "../proxyBackend";
-import { ReconnectingWriters, type ClientEndpoint } from "../reconnectingWriters";
+import { connectToEndpoint, identifyRoutedMember as memberBehind } from "../../kit/proxy/backend";
+import { ReconnectingWriters, type ClientEndpoint } from "../../kit/clients/reconnectingWriters";
 import {
   PROXY_TEST_CLUSTER_ID,
   waitForNextPrimary,
   waitForWritableCluster,
   PROXY_TEST_TIMEOUT_MS,
   startProxyTestCluster,
-} from "../proxyScenarios";
+} from "../../kit/proxy/scenarios";
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;

@@ -4,18 +4,18 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../../workloads/backup/physical/mysqld";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../../workloads/job/mysqld";
 import { MYSQL_CLIENT_SCRIPT } from "../../../cli/plugin/sql/session";
 import {
   TOOLBOX_HOME,
   TOOLBOX_CREDENTIALS_PATH,
   TOOLBOX_SETUP_SCRIPT,
 } from "../../../cli/plugin/toolbox/setup";
-import { writeMysqldWrapperScript } from "../../kit/process/backupJob";
+import { writeMysqldWrapperScript } from "../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS } from "../../kit/process/instance";
 import { prepareMysqlPackage } from "../../kit/process/mysqlPackage";
 import { copyDataDirectoryTemplate } from "../../kit/process/template";
-import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../kit/dumps/clients";
 
 const TEXT = "é 東京 😀";
 const directory = mkdtempSync(join(tmpdir(), "porpoise-charset-"));

@@ -1,7 +1,7 @@
 /**
  * `node --import tsx test/released/messages/record.ts 23bafbb` records a release's messages and validators
- * for test/releasedMessages.test.ts, by running that release's simulation and builders. It writes one message
- * of each shape to testdata/<commit>.json, and the validators to testdata/<commit>.cjs.
+ * for test/unit/released/messages.test.ts, by running that release's simulation and builders. It writes one
+ * message of each shape to testdata/<commit>.json, and the validators to testdata/<commit>.cjs.
  */
 import { execFileSync } from "node:child_process";
 import { readdirSync, writeFileSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
  * The rejections and advice listed in docs/admission.md. test/process/core/admission.test.ts checks the exact
- * messages against a real API server, and test/admissionTable.test.ts checks that none is missing.
+ * messages against a real API server, and test/unit/docs/admissionTable.test.ts checks that none is missing.
  */
 
 import { ACCOUNT_REJECTION_ROWS } from "./accountRows";

@@ -9,9 +9,9 @@ import {
   decideBootstrapVote,
   buildBootstrapVote,
   type GroupBootstrapVote,
-} from "../../../agent/group/bootstrapVote";
-import { decideGroupAction } from "../../../agent/group/decide";
-import { computeLastGroup } from "../../../agent/group/lastGroup";
+} from "../../../agent/group/core/bootstrapVote";
+import { decideGroupAction } from "../../../agent/group/core/decide";
+import { computeLastGroup } from "../../../agent/group/core/lastGroup";
 import type {
   GroupPeerReport,
   ReceivedGroupReport,
@@ -20,7 +20,7 @@ import type {
   GroupBootstrapRequest,
   GroupMembershipState,
   DesiredGroupState,
-} from "../../../agent/group/types";
+} from "../../../agent/group/core/types";
 import type { RandomNumberSource } from "../../kit/random";
 
 const UUID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";

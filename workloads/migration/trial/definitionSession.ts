@@ -2,8 +2,8 @@
 import { escape, escapeId } from "mysql2";
 import { createConnection, type Connection } from "mysql2/promise";
 import type { ExcludableKind } from "../../../api/kinds/migrationExclusions";
-import { getErrorMessage } from "../../../lib/errorMessage";
-import { SQL_LOADER_ACCOUNT } from "../../backup/dump/createDatadir";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { SQL_LOADER_ACCOUNT } from "../../dump/createDatadir";
 import { quoteQualifiedName, type ExternalObjectDefinition, type QualifiedObjectName } from "../schema";
 import { getMysqlErrno } from "../server";
 

@@ -3,7 +3,7 @@
  * all that fail. It needs only definitions and a session on the server that they came from, so it suits a
  * version upgrade as well as a migration.
  */
-import type { JobMysqld } from "../../backup/physical/mysqld";
+import type { JobMysqld } from "../../job/mysqld";
 import { quoteQualifiedName } from "../schema";
 import { DefinitionSession, type SchemaObject, type ServerRejection } from "./definitionSession";
 import { listDefinitionWords, type DefinitionWord } from "./definitionWords";

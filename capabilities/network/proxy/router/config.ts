@@ -92,7 +92,7 @@ function buildClientTlsOptions(config: string, { certificate, tlsRules }: Router
   const mode = tlsRules.required || !certificate.hasRsaKey ? "REQUIRED" : "PREFERRED";
   return [
     ...(/^\s*client_ssl_mode\s*[=:]\s*REQUIRED\s*$/im.test(section) ? [] : [`client_ssl_mode=${mode}`]),
-    // Enforces REQUIRE SSL per account, at the cost of a query per login (agent/users/routerRequire.ts).
+    // Enforces REQUIRE SSL per account, at the cost of a query per login (agent/accounts/users/routerRequire.ts).
     ...(mode === "REQUIRED" || /^\s*router_require_enforce\b/im.test(section)
       ? []
       : ["router_require_enforce=1"]),

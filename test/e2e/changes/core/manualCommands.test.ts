@@ -14,8 +14,8 @@ import { applyExampleCluster, ensureNamespace } from "../../../kit/cluster/creat
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks, extractShellCommands, type DocCodeBlock } from "../../../samples/docCommands";
-import { queryPrimary } from "../../backups";
-import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { queryPrimary } from "../../support/backups";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import { runInUserShell } from "../userShell";
 
 /** The namespace that the manual uses. */

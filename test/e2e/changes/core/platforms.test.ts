@@ -20,7 +20,7 @@ import {
   clusterTest as storyOf,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 import { startPathPrefixProxy } from "../pathProxy";
 
 const SHOP: ClusterRef = { namespace: "porpoise-e2e-platforms", name: "shop" };

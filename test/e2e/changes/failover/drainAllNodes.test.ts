@@ -7,7 +7,7 @@ import { waitFor } from "../../../kit/waits";
 import type { WriteLoadGenerator } from "../../../kit/clients/writers";
 import { drainNode, uncordonNode } from "../../../../sandbox/faults";
 import { kubectl } from "../../../../sandbox/kube";
-import { readFirstPrimaryChangeReason, patchClusterSpec, switchPrimaryTo } from "../../members";
+import { readFirstPrimaryChangeReason, patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
   readSharedClusterView,
   E2E_NAMESPACE,
@@ -16,8 +16,8 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 /** Dry-runs an eviction. Returns the API server's error, or undefined if the eviction is allowed. */
 async function tryEviction(instance: string): Promise<string | undefined> {

@@ -21,7 +21,7 @@ import { waitFor } from "../../../kit/waits";
 import { WriteLoadGenerator } from "../../../kit/clients/writers";
 import { kubectl } from "../../../../sandbox/kube";
 import { readDocCommands } from "../../../samples/docCommands";
-import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import { runInUserShell } from "../userShell";
 
 const LOST: ClusterRef = { namespace: "porpoise-e2e-lost", name: "shop" };

@@ -12,8 +12,8 @@ import { readCluster } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
 import { readDocCommands } from "../../../samples/docCommands";
-import { writeErrantTransaction } from "../../errantTransaction";
-import { waitForOperationSuccess, buildOperationManifest } from "../../operations";
+import { writeErrantTransaction } from "../../support/errantTransaction";
+import { waitForOperationSuccess, buildOperationManifest } from "../../support/operations";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -22,7 +22,7 @@ import {
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
   LIGHT_WRITE_LOAD,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 import { runInUserShell } from "../userShell";
 
 clusterTest("a diverged replica reports its errant transactions and is rebuilt only with acceptLoss", () =>

@@ -13,8 +13,8 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../../operations";
+} from "../../support/sharedCluster";
+import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../../support/operations";
 
 /** The API server may still call the admission pod on the lost node (docs/security.md). */
 const applyWithRetry = (manifest: string): Promise<string> =>

@@ -10,8 +10,8 @@ import {
   waitForOperationSuccess,
   buildOperationManifest,
   readOperation,
-} from "../../operations";
-import { switchPrimaryTo } from "../../members";
+} from "../../support/operations";
+import { switchPrimaryTo } from "../../support/members";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -19,7 +19,7 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 async function captureRejection(manifest: string): Promise<string> {
   return applyManifests(manifest).then(

@@ -26,8 +26,8 @@ import {
   expectNoRestartOrFailover,
   snapshotClusterPods,
   type ClusterPodSnapshot,
-} from "../../operatorUpgrade";
-import { MAX_WRITE_OUTAGE_MS, HEALTHY_TIMEOUT_MS, clusterTest as storyOf } from "../../sharedCluster";
+} from "../../support/operatorUpgrade";
+import { MAX_WRITE_OUTAGE_MS, HEALTHY_TIMEOUT_MS, clusterTest as storyOf } from "../../support/sharedCluster";
 
 const SHOP: ClusterRef = { namespace: "porpoise-e2e-install", name: "shop" };
 /** Defines a test that saves the diagnostics of this file's cluster. */

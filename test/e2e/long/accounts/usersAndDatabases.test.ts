@@ -11,7 +11,7 @@ import { connectWithCredentials } from "../../../kit/clients/member";
 import { deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
 import { readInstancePods, readSecret } from "../../../kit/cluster/read";
 import { sleep, waitFor } from "../../../kit/waits";
-import { readPrimaryStatus } from "../../members";
+import { readPrimaryStatus } from "../../support/members";
 import {
   E2E_NAMESPACE,
   clusterTest,
@@ -19,7 +19,7 @@ import {
   HEALTHY_TIMEOUT_MS,
   waitForClusterRecovery,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const SALES = "porpoise-e2e-sales";
 

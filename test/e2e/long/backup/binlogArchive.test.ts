@@ -16,9 +16,14 @@ import {
 } from "../../../kit/cluster/read";
 import { PRIMARY_FAULT_INJECTORS, measureFaultImpact } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
-import { createBackupAndWait, countTableRows, deleteBackup, createBackupClaim } from "../../backups";
-import { patchClusterSpec } from "../../members";
-import { E2E_NAMESPACE, clusterTest, LIGHT_WRITE_LOAD, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { createBackupAndWait, countTableRows, deleteBackup, createBackupClaim } from "../../support/backups";
+import { patchClusterSpec } from "../../support/members";
+import {
+  E2E_NAMESPACE,
+  clusterTest,
+  LIGHT_WRITE_LOAD,
+  HEALTHY_TIMEOUT_MS,
+} from "../../support/sharedCluster";
 
 const JOURNAL: ClusterRef = { namespace: E2E_NAMESPACE, name: "journal" };
 const CLAIM = "journal-logs";

@@ -11,9 +11,9 @@ import {
   deleteBackup,
   queryPrimary,
   RESTORE_TIMEOUT_MS,
-} from "../../backups";
-import { readPrimaryStatus } from "../../members";
-import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+} from "../../support/backups";
+import { readPrimaryStatus } from "../../support/members";
+import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const CLAIM = "farewell-backups";
 const RESTORED: ClusterRef = { namespace: E2E_NAMESPACE, name: "farewell-again" };

@@ -10,10 +10,10 @@ import { applyCluster, deleteCluster, deleteNamespace, ensureNamespace } from ".
 import type { ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks, readDocCommands } from "../../../samples/docCommands";
-import { queryPrimary, RESTORE_TIMEOUT_MS } from "../../backups";
+import { queryPrimary, RESTORE_TIMEOUT_MS } from "../../support/backups";
 import { runInUserShell } from "../../changes/userShell";
-import { waitForClusterMembers } from "../../members";
-import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { waitForClusterMembers } from "../../support/members";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const PAGE = "differential-backups.md";
 const namespace = "differential";

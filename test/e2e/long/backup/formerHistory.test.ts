@@ -7,8 +7,8 @@ import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
-import { createBackupAndWait, createBackupClaim, RESTORE_TIMEOUT_MS } from "../../backups";
-import { clusterTest, E2E_NAMESPACE as namespace, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { createBackupAndWait, createBackupClaim, RESTORE_TIMEOUT_MS } from "../../support/backups";
+import { clusterTest, E2E_NAMESPACE as namespace, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const LEDGER: ClusterRef = { namespace, name: "ledger" };
 const SELECTION = ["-n", namespace, "-l", `${LABEL.cluster}=${LEDGER.name}`];

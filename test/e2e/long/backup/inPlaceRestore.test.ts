@@ -22,8 +22,8 @@ import {
   createBackupClaim,
   queryPrimary,
   RESTORE_TIMEOUT_MS,
-} from "../../backups";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+} from "../../support/backups";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const TILL: ClusterRef = { namespace: E2E_NAMESPACE, name: "till" };
 const ROWS = 500;

@@ -10,9 +10,9 @@ import { getSandboxKubeClient, readInstancePods, type ClusterRef } from "../../.
 import { WaitAbandonedError, waitFor } from "../../../kit/waits";
 import { API_VERSION } from "../../../../api/kinds/names";
 import { applyManifests } from "../../../../sandbox/kube";
-import { waitForClusterMembers } from "../../members";
-import { countTableRows, queryPrimary } from "../../backups";
-import { clusterTest } from "../../sharedCluster";
+import { waitForClusterMembers } from "../../support/members";
+import { countTableRows, queryPrimary } from "../../support/backups";
+import { clusterTest } from "../../support/sharedCluster";
 import type { MySQLBackup } from "../../../../api/kinds/mysqlbackup";
 import type { KubeObject } from "../../../../lib/kube/objects";
 

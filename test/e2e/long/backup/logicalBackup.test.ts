@@ -11,9 +11,9 @@ import {
   createBackupClaim,
   queryPrimary,
   RESTORE_TIMEOUT_MS,
-} from "../../backups";
-import { waitForClusterMembers, readPrimaryStatus } from "../../members";
-import { E2E_NAMESPACE, clusterTest } from "../../sharedCluster";
+} from "../../support/backups";
+import { waitForClusterMembers, readPrimaryStatus } from "../../support/members";
+import { E2E_NAMESPACE, clusterTest } from "../../support/sharedCluster";
 
 const ORDERS: ClusterRef = { namespace: E2E_NAMESPACE, name: "orders" };
 const COPY: ClusterRef = { namespace: E2E_NAMESPACE, name: "orders-copy" };

@@ -23,10 +23,20 @@ import {
   createBackupClaim,
   queryPrimary,
   RESTORE_TIMEOUT_MS,
-} from "../../backups";
-import { waitForClusterMembers, listInstanceNames, readPrimaryStatus, patchClusterSpec } from "../../members";
-import { waitForOperationSuccess, buildOperationManifest } from "../../operations";
-import { E2E_NAMESPACE, clusterTest, LIGHT_WRITE_LOAD, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+} from "../../support/backups";
+import {
+  waitForClusterMembers,
+  listInstanceNames,
+  readPrimaryStatus,
+  patchClusterSpec,
+} from "../../support/members";
+import { waitForOperationSuccess, buildOperationManifest } from "../../support/operations";
+import {
+  E2E_NAMESPACE,
+  clusterTest,
+  LIGHT_WRITE_LOAD,
+  HEALTHY_TIMEOUT_MS,
+} from "../../support/sharedCluster";
 
 const LEDGER: ClusterRef = { namespace: E2E_NAMESPACE, name: "ledger" };
 const ROWS = 2_000;

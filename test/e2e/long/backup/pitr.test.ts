@@ -10,8 +10,8 @@ import {
   createBackupClaim,
   queryPrimary,
   RESTORE_TIMEOUT_MS,
-} from "../../backups";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+} from "../../support/backups";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const DIARY: ClusterRef = { namespace: E2E_NAMESPACE, name: "diary" };
 const RESTORED: ClusterRef = { namespace: E2E_NAMESPACE, name: "diary-again" };

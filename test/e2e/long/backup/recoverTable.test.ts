@@ -17,9 +17,9 @@ import {
   createBackupClaim,
   deleteBackup,
   queryPrimary,
-} from "../../backups";
+} from "../../support/backups";
 import { runInUserShell } from "../../changes/userShell";
-import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS, runWithWriters } from "../../sharedCluster";
+import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS, runWithWriters } from "../../support/sharedCluster";
 
 const KIOSK: ClusterRef = { namespace: E2E_NAMESPACE, name: "kiosk" };
 const CLAIM = "kiosk-backups";

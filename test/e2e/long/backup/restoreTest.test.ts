@@ -10,9 +10,9 @@ import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/clust
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks } from "../../../samples/docCommands";
-import { queryPrimary, waitForArchiveToReach } from "../../backups";
+import { queryPrimary, waitForArchiveToReach } from "../../support/backups";
 import { runInUserShell } from "../../changes/userShell";
-import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const namespace = "restore-tests";
 const SHOP: ClusterRef = { namespace, name: "shop" };

@@ -11,9 +11,9 @@ import { BASE_SPEC } from "../../../drills/drillCluster";
 import { applyCluster, deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
 import { readCluster, waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { IS_VELERO_AVAILABLE, startVelero } from "../../../kit/velero";
-import { countTableRows, queryPrimary, RESTORE_TIMEOUT_MS } from "../../backups";
+import { countTableRows, queryPrimary, RESTORE_TIMEOUT_MS } from "../../support/backups";
 import { runInUserShell } from "../../changes/userShell";
-import { patchClusterSpec } from "../../members";
+import { patchClusterSpec } from "../../support/members";
 
 const ORIGINAL: ClusterRef = { namespace: "retail", name: "shop" };
 const COPY: ClusterRef = { ...ORIGINAL, namespace: "retail-copy" };

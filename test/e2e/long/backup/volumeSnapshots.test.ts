@@ -18,16 +18,16 @@ import {
   createBackupClaim,
   queryPrimary,
   RESTORE_TIMEOUT_MS,
-} from "../../backups";
-import { switchPrimaryTo } from "../../members";
+} from "../../support/backups";
+import { switchPrimaryTo } from "../../support/members";
 import {
   E2E_NAMESPACE,
   clusterTest,
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 const named = (name: string): ClusterRef => ({ namespace: E2E_NAMESPACE, name });
 const [DEPOT, AGAIN, BARE, STUBBORN] = ["depot", "depot-again", "depot-bare", "stubborn"].map(named) as [

@@ -13,10 +13,10 @@ import { connectWithCredentials } from "../../../kit/clients/member";
 import { deleteNamespace } from "../../../kit/cluster/create";
 import { getSandboxKubeClient, readCluster, readInstancePods, readSecret } from "../../../kit/cluster/read";
 import { evaluateArgoHealth, installLua } from "../../../kit/gitOps/healthRules";
-import { FluxRelease, HelmRelease, type Release } from "../../gitOpsReleases";
+import { FluxRelease, HelmRelease, type Release } from "../../support/gitOpsReleases";
 import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks, readDocCommands } from "../../../samples/docCommands";
-import { clusterTest } from "../../sharedCluster";
+import { clusterTest } from "../../support/sharedCluster";
 
 const DEADLINE = { deadlineMs: 400_000, everyMs: 1_000 };
 /** The wait of a release that is expected never to become healthy. */

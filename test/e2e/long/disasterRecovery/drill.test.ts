@@ -10,15 +10,15 @@ import { applyCluster, deleteNamespace, ensureNamespace } from "../../../kit/clu
 import { waitForHealthyCluster, readSecret, type ClusterRef } from "../../../kit/cluster/read";
 import { buildKubectlPlugin } from "../../../kit/plugin/program";
 import { waitFor } from "../../../kit/waits";
-import { queryPrimary } from "../../backups";
-import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { queryPrimary } from "../../support/backups";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import {
   waitUntilReplicating,
   runPluginCommand,
   forcePromotionWithDataLoss,
   buildSourceReference,
   readReplicaClusterStatus,
-} from "../../replicaClusters";
+} from "../../support/replicaClusters";
 
 const EAST: ClusterRef = { namespace: "east", name: "shop" };
 const WEST: ClusterRef = { namespace: "west", name: "shop" };

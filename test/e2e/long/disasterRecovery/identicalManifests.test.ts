@@ -11,8 +11,8 @@ import {
   readReplicaClusterStatus,
   runPluginCommand,
   waitUntilReplicating,
-} from "../../replicaClusters";
-import { clusterTest } from "../../sharedCluster";
+} from "../../support/replicaClusters";
+import { clusterTest } from "../../support/sharedCluster";
 
 const [EAST, WEST] = ["same-east", "same-west"].map((namespace) => ({ namespace, name: "shop" }));
 const POLL = { timeout: 120_000, interval: 1_000 };

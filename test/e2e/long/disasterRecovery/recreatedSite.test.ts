@@ -6,8 +6,8 @@ import { afterAll, expect } from "vitest";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
-import { countTableRows, queryPrimary } from "../../backups";
-import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { countTableRows, queryPrimary } from "../../support/backups";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import {
   waitUntilReplicating,
   runPluginCommand,
@@ -16,7 +16,7 @@ import {
   buildSourceReference,
   readReplicaClusterStatus,
   WEST_CLUSTER,
-} from "../../replicaClusters";
+} from "../../support/replicaClusters";
 
 const buildSpecAllowing = (other: ClusterRef) => ({ instances: 1, allowedNamespaces: [other.namespace] });
 const applyReplica = (ref: ClusterRef, source: ClusterRef): Promise<void> =>

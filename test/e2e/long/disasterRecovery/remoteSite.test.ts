@@ -14,9 +14,9 @@ import {
   deleteBackup,
   createBackupClaim,
   queryPrimary,
-} from "../../backups";
-import { readPrimaryStatus, patchClusterSpec } from "../../members";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+} from "../../support/backups";
+import { readPrimaryStatus, patchClusterSpec } from "../../support/members";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import {
   waitUntilReplicating,
   switchWritableSite,
@@ -25,7 +25,7 @@ import {
   readReplicaClusterStatus,
   tryPluginCommand,
   runWithWritersOnBothSites,
-} from "../../replicaClusters";
+} from "../../support/replicaClusters";
 
 const [HERE, THERE, VAULT] = ["here", "there", "vault"].map((name) => ({ namespace: E2E_NAMESPACE, name }));
 const STORES = [{ name: "shared", pvc: { claimName: "far-store" } }];

@@ -21,10 +21,10 @@ import { readPositiveNumberFromEnv } from "../../../kit/command/environment";
 import { preparePodFault, type PreparedFaultInjector, type PodFaultName } from "../../../kit/faults/inject";
 import { createSeededRandom } from "../../../kit/random";
 import { sleep, waitFor } from "../../../kit/waits";
-import { queryPrimary } from "../../backups";
-import { saveFailureDiagnostics } from "../../diagnostics";
-import { readPrimaryStatus } from "../../members";
-import { HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { queryPrimary } from "../../support/backups";
+import { saveFailureDiagnostics } from "../../support/diagnostics";
+import { readPrimaryStatus } from "../../support/members";
+import { HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import {
   SITE_INSTANCE_COUNTS,
   EAST_CLUSTER,
@@ -32,8 +32,8 @@ import {
   createSiteClusters,
   switchSitesByManifest,
   deleteSiteClusters,
-} from "../../replicaClusters";
-import { tryPluginCommand, WEST_CLUSTER, runWithWritersOnBothSites } from "../../replicaClusters";
+} from "../../support/replicaClusters";
+import { tryPluginCommand, WEST_CLUSTER, runWithWritersOnBothSites } from "../../support/replicaClusters";
 
 const [N, SEED, FROM] = [
   readPositiveNumberFromEnv("N", 6),

@@ -5,9 +5,9 @@
 import { afterAll, beforeAll } from "vitest";
 import { waitForHealthyCluster } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
-import { switchPrimaryTo } from "../../members";
-import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+import { switchPrimaryTo } from "../../support/members";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 import {
   SITE_INSTANCE_COUNTS,
   switchWritableSite,
@@ -17,7 +17,7 @@ import {
   deleteSiteClusters,
   WEST_CLUSTER,
   runWithWritersOnBothSites,
-} from "../../replicaClusters";
+} from "../../support/replicaClusters";
 
 beforeAll(createSiteClusters, 900_000);
 afterAll(deleteSiteClusters, 300_000);

@@ -4,10 +4,10 @@ import { applyManifests, kubectl } from "../../../../sandbox/kube";
 import { API_VERSION } from "../../../../api/kinds/names";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, readInstancePods, type ClusterRef } from "../../../kit/cluster/read";
-import { countTableRows, queryPrimary } from "../../backups";
-import { readPrimaryStatus } from "../../members";
-import { waitForOperationSuccess } from "../../operations";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { countTableRows, queryPrimary } from "../../support/backups";
+import { readPrimaryStatus } from "../../support/members";
+import { waitForOperationSuccess } from "../../support/operations";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const VAULT: ClusterRef = { namespace: E2E_NAMESPACE, name: "vault" };
 const TEXT = "known-text-0123456789";

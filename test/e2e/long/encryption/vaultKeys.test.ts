@@ -14,9 +14,14 @@ import { readCluster, waitForHealthyCluster, type ClusterRef } from "../../../ki
 import { startVault, VAULT_IMAGE, type SandboxVault } from "../../../kit/vault";
 import { waitFor } from "../../../kit/waits";
 import { readDocCommands } from "../../../samples/docCommands";
-import { countTableRows, queryPrimary, RESTORE_TIMEOUT_MS, waitForArchiveToReach } from "../../backups";
+import {
+  countTableRows,
+  queryPrimary,
+  RESTORE_TIMEOUT_MS,
+  waitForArchiveToReach,
+} from "../../support/backups";
 import { runInUserShell } from "../../changes/userShell";
-import { clusterTest } from "../../sharedCluster";
+import { clusterTest } from "../../support/sharedCluster";
 
 const namespace = "vault-keys";
 const SHOP: ClusterRef = { namespace, name: "shop" };

@@ -7,8 +7,13 @@ import { readCluster } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { sleep, waitFor } from "../../../kit/waits";
 import { partitionPod, healPodPartitions, killPodProcess } from "../../../../sandbox/faults";
-import { listInstanceNames, readPrimaryStatus, patchClusterSpec, switchPrimaryTo } from "../../members";
-import { checkWriteGap } from "../../writeGap";
+import {
+  listInstanceNames,
+  readPrimaryStatus,
+  patchClusterSpec,
+  switchPrimaryTo,
+} from "../../support/members";
+import { checkWriteGap } from "../../support/writeGap";
 import {
   getNamespacedPodName,
   SHOP_CLUSTER,
@@ -17,7 +22,7 @@ import {
   HEALTHY_TIMEOUT_MS,
   waitForClusterRecovery,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 /** Changes the topology and waits until the FaultTolerant condition reflects it. */
 const changeTopology = async (topology: "raft" | "async"): Promise<void> => {

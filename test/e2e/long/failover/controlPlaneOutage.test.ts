@@ -28,7 +28,7 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const CONTROLLER = ["-n", "pepr-system", "deployment", "pepr-porpoise-watcher"] as const;
 const [, , , controllerName] = CONTROLLER;

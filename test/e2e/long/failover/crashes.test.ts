@@ -2,7 +2,7 @@
 import { describe, expect } from "vitest";
 import { killPodProcess, listPodProcesses, matchesProcessName } from "../../../../sandbox/faults";
 import { kubectl } from "../../../../sandbox/kube";
-import { buildLinearizabilityChecker, checkLinearizability } from "../../../faults/history";
+import { buildLinearizabilityChecker, checkLinearizability } from "../../../faults/members/history";
 import { findLongestWriteGap } from "../../../kit/clients/outage";
 import { readClusterSnapshot, readInstancePods } from "../../../kit/cluster/read";
 import {
@@ -21,10 +21,10 @@ import {
   ensureHealthyCluster,
   E2E_NAMESPACE,
   HEALTHY_TIMEOUT_MS,
-} from "../../sharedCluster";
-import { recordWriteGap } from "../../writeGapResults";
-import { HistoryRecorderProcess } from "../historyRecorder";
-import { createPartitionFault, createSignalFault } from "../podFaults";
+} from "../../support/sharedCluster";
+import { recordWriteGap } from "../../support/writeGapResults";
+import { HistoryRecorderProcess } from "../../support/historyRecorder";
+import { createPartitionFault, createSignalFault } from "../../support/podFaults";
 
 /** Several election timeouts, so that any election would have started. */
 const WATCH_MS = 6000;

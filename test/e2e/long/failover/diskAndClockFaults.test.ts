@@ -1,5 +1,5 @@
 /**
- * Injects slow disks, hung disks and clock jumps on Kubernetes, by preloading test/faults/shim.c into every
+ * Injects slow disks, hung disks and clock jumps on Kubernetes, by preloading test/faults/members/shim.c into every
  * process of the pods.
  */
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -19,15 +19,15 @@ import {
   killPodProcess,
   listPodProcesses,
 } from "../../../../sandbox/faults";
-import { buildPreloadShim, PreloadShimControl } from "../../../faults/shim";
-import { MAX_HANG_OUTAGE_MS, checkWriteGap } from "../../writeGap";
+import { buildPreloadShim, PreloadShimControl } from "../../../faults/members/shim";
+import { MAX_HANG_OUTAGE_MS, checkWriteGap } from "../../support/writeGap";
 import {
   E2E_NAMESPACE,
   getNamespacedPodName,
   clusterTest,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const SHAKY: ClusterRef = { namespace: E2E_NAMESPACE, name: "shaky" };
 const [LIBRARY, CONTROL] = ["shim.so", "shim.control"];

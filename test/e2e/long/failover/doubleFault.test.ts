@@ -17,8 +17,8 @@ import {
   runUnderWriteLoad,
   waitForClusterRecovery,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 /** Covers two elections and the return of a member, without which no commit is acknowledged. */
 const MAX_DOUBLE_OUTAGE_MS = 60_000;

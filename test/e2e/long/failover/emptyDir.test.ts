@@ -21,15 +21,15 @@ import {
   readPrimaryStatus,
   patchClusterSpec,
   switchPrimaryTo,
-} from "../../members";
+} from "../../support/members";
 import {
   E2E_NAMESPACE,
   clusterTest,
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 const BRIEF: ClusterRef = { namespace: E2E_NAMESPACE, name: "brief" };
 const ALL = listInstanceNames(BRIEF, 3);

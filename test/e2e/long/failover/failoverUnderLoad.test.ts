@@ -1,7 +1,7 @@
-/** Kills the primary's mysqld on Kubernetes during each workload of test/faults/loads.ts. */
+/** Kills the primary's mysqld on Kubernetes during each workload of test/faults/members/loads.ts. */
 import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect } from "vitest";
-import { computeConnectionLimits } from "../../../../agent/mysqld/ownConnections";
+import { computeConnectionLimits } from "../../../../agent/mysqld/connections/ownConnections";
 import { resourceNames } from "../../../../api/kinds/names";
 import { POD_PATHS } from "../../../../api/wire/paths";
 import { readApplicationCredentials, connectWithCredentials } from "../../../kit/clients/access";
@@ -17,9 +17,9 @@ import {
   type BackgroundLoad,
   type BackgroundLoadName,
   type LoadTargetServer,
-} from "../../../faults/loads";
-import { readPrimaryStatus, patchClusterSpec } from "../../members";
-import { checkWriteGap } from "../../writeGap";
+} from "../../../faults/members/loads";
+import { readPrimaryStatus, patchClusterSpec } from "../../support/members";
+import { checkWriteGap } from "../../support/writeGap";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -27,7 +27,7 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const IDLE_CONNECTIONS = 1_000;
 const LARGE_MEGABYTES = 64;

@@ -15,9 +15,14 @@ import { readApplicationCredentials, connectWithCredentials } from "../../../kit
 import type { WriteLoadGenerator } from "../../../kit/clients/writers";
 import { waitFor } from "../../../kit/waits";
 import { deletePod } from "../../../../sandbox/faults";
-import { queryPrimary } from "../../backups";
-import { waitForClusterMembers, listInstanceNames, patchClusterSpec, switchPrimaryTo } from "../../members";
-import { checkWriteGap } from "../../writeGap";
+import { queryPrimary } from "../../support/backups";
+import {
+  waitForClusterMembers,
+  listInstanceNames,
+  patchClusterSpec,
+  switchPrimaryTo,
+} from "../../support/members";
+import { checkWriteGap } from "../../support/writeGap";
 import {
   E2E_NAMESPACE,
   MAX_WRITE_OUTAGE_MS,
@@ -25,7 +30,7 @@ import {
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const TRIO: ClusterRef = { namespace: E2E_NAMESPACE, name: "trio" };
 const waitUntilUp = () => waitForHealthyCluster(TRIO, { deadlineMs: HEALTHY_TIMEOUT_MS });

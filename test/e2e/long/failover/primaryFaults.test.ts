@@ -16,7 +16,7 @@ import {
 } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
 import { removeVolumeFiller, fillVolume, killPodProcess } from "../../../../sandbox/faults";
-import { MAX_HANG_OUTAGE_MS, checkWriteGap } from "../../writeGap";
+import { MAX_HANG_OUTAGE_MS, checkWriteGap } from "../../support/writeGap";
 import {
   expectFailover,
   E2E_NAMESPACE,
@@ -28,8 +28,13 @@ import {
   waitForClusterRecovery,
   ensureHealthyCluster,
   runWithWriters,
-} from "../../sharedCluster";
-import { createPartitionFault, injectFlappingLink, createFreezeFault, createSignalFault } from "../podFaults";
+} from "../../support/sharedCluster";
+import {
+  createPartitionFault,
+  injectFlappingLink,
+  createFreezeFault,
+  createSignalFault,
+} from "../../support/podFaults";
 
 const PRIMARY_FAULTS: readonly (readonly [what: string, fault: PrimaryFaultInjector, maxMs?: number])[] = [
   ["its mysqld receives an external SIGTERM", createSignalFault("mysqld", "SIGTERM")],

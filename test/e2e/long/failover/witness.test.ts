@@ -13,21 +13,21 @@ import { findWritablePrimary } from "../../../kit/cluster/snapshot";
 import { waitFor } from "../../../kit/waits";
 import type { KubeObject } from "../../../../lib/kube/objects";
 import { disconnectNode, reconnectNode } from "../../../../sandbox/faults";
-import { recordWriteGap } from "../../writeGapResults";
+import { recordWriteGap } from "../../support/writeGapResults";
 import {
   waitForClusterMembers,
   readPrimaryStatus,
   patchClusterSpec,
   readMemberRoles,
   listVoterNames,
-} from "../../members";
+} from "../../support/members";
 import {
   E2E_NAMESPACE,
   MAX_WRITE_OUTAGE_MS,
   clusterTest,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const DUO: ClusterRef = { namespace: E2E_NAMESPACE, name: "duo" };
 const VOTERS = ["duo-0", "duo-1", "duo-witness"];

@@ -12,7 +12,7 @@ import {
   readPrimaryStatus,
   patchClusterSpec,
   switchPrimaryTo,
-} from "../../members";
+} from "../../support/members";
 import {
   readSharedClusterView,
   E2E_NAMESPACE,
@@ -21,8 +21,8 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 const VOTERS = listInstanceNames(SHOP_CLUSTER, 3);
 

@@ -19,16 +19,16 @@ import {
   deleteBackup,
   createBackupClaim,
   queryPrimary,
-} from "../../backups";
-import { patchClusterSpec } from "../../members";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+} from "../../support/backups";
+import { patchClusterSpec } from "../../support/members";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import {
   waitUntilReplicating,
   switchWritableSite,
   runPluginCommand,
   buildSourceReference,
   runWithWritersOnBothSites,
-} from "../../replicaClusters";
+} from "../../support/replicaClusters";
 
 const ALL = ["blue", "green", "grey", "copy", "mover", "mixed", "lower"].map((name) => ({
   namespace: E2E_NAMESPACE,

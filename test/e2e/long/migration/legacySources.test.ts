@@ -18,7 +18,7 @@ import { deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
 import { readCluster, readInstancePods } from "../../../kit/cluster/read";
 import { buildKubectlPlugin } from "../../../kit/plugin/program";
 import { sleep, waitUntil } from "../../../kit/waits";
-import type { ExternalTestServer } from "../../../process/externalServer";
+import type { ExternalTestServer } from "../../../kit/migration/externalServer";
 import {
   expectLegacySourceReport,
   extractSourceFixes,
@@ -27,8 +27,8 @@ import {
   LegacySourceWriters,
   expectLegacyApplicationWorks,
   startLegacySource,
-} from "../../../process/legacySource";
-import { E2E_NAMESPACE } from "../../sharedCluster";
+} from "../../../kit/migration/legacySource";
+import { E2E_NAMESPACE } from "../../support/sharedCluster";
 
 const MANUAL = readFileSync(join(__dirname, "../../../../docs/migration.md"), "utf8");
 const LIMIT_MS = 400_000;

@@ -26,8 +26,8 @@ import {
 } from "../../../kit/monitoring/prometheus";
 import { loadSandboxScrapeConfigs } from "../../../kit/monitoring/scrapeConfigs";
 import { sleep, waitFor } from "../../../kit/waits";
-import { recordWriteGap } from "../../writeGapResults";
-import { patchClusterSpec, switchPrimaryTo } from "../../members";
+import { recordWriteGap } from "../../support/writeGapResults";
+import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
   E2E_NAMESPACE,
   getNamespacedPodName,
@@ -35,7 +35,7 @@ import {
   SHOP_CLUSTER,
   runUnderWriteLoad,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const SCRAPE_INTERVAL_SECONDS = 5;
 /** Matches panels that stay empty without backups, an archive or days of data. */

@@ -4,14 +4,14 @@
  */
 import { execFile, type ChildProcess } from "node:child_process";
 import { afterAll, expect } from "vitest";
-import type { QueryLogLine } from "../../../../agent/logs/logLine";
+import type { QueryLogLine } from "../../../../agent/diagnostics/logs/logLine";
 import type { TopQueriesResponse, LiveClusterMetrics } from "../../../../cli/console/model/wire";
 import { resourceNames } from "../../../../api/kinds/names";
 import { getKubectlTarget, kubectl } from "../../../../sandbox/kube";
 import { readCluster, readInstancePods } from "../../../kit/cluster/read";
 import { buildKubectlPlugin, createPluginCommandRunner } from "../../../kit/plugin/program";
 import { waitFor } from "../../../kit/waits";
-import { patchClusterSpec } from "../../members";
+import { patchClusterSpec } from "../../support/members";
 import {
   E2E_NAMESPACE,
   clusterTest,
@@ -19,7 +19,7 @@ import {
   runUnderWriteLoad,
   LIGHT_WRITE_LOAD,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const LIMIT = { deadlineMs: 60_000, everyMs: 1_000 };
 const primary = async (): Promise<string> => (await readCluster(SHOP_CLUSTER))?.status?.primary ?? "";

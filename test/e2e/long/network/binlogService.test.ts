@@ -13,8 +13,8 @@ import {
 import { kubectl } from "../../../../sandbox/kube";
 import { buildNetnsCommand } from "../../../../sandbox/daemon";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
-import { ConsumerHost, readCdcSnippet } from "../../../cdc/consumers";
-import { runCdcScenario, type CdcFailover } from "../../../cdc/scenario";
+import { ConsumerHost, readCdcSnippet } from "../../../kit/cdc/consumers";
+import { runCdcScenario, type CdcFailover } from "../../../kit/cdc/scenario";
 import { connectWithCredentials, readApplicationCredentials } from "../../../kit/clients/access";
 import { probeLoginTransports } from "../../../kit/clients/transports";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
@@ -28,8 +28,13 @@ import {
 } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { runInUserShell } from "../../changes/userShell";
-import { listInstanceNames, readPrimaryStatus } from "../../members";
-import { E2E_NAMESPACE, getNamespacedPodName, HEALTHY_TIMEOUT_MS, SHOP_CLUSTER } from "../../sharedCluster";
+import { listInstanceNames, readPrimaryStatus } from "../../support/members";
+import {
+  E2E_NAMESPACE,
+  getNamespacedPodName,
+  HEALTHY_TIMEOUT_MS,
+  SHOP_CLUSTER,
+} from "../../support/sharedCluster";
 
 const FAILOVERS = 20;
 const POLLING = { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 300 };

@@ -12,14 +12,14 @@ import type { WriteLoadGenerator } from "../../../kit/clients/writers";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { loadHaproxyImage } from "../../../kit/proxy/image";
 import { waitFor } from "../../../kit/waits";
-import { recordWriteGap } from "../../writeGapResults";
-import { patchClusterSpec, switchPrimaryTo } from "../../members";
+import { recordWriteGap } from "../../support/writeGapResults";
+import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
   waitForServiceTarget,
   waitForReadyProxies,
   SHOP_PROXY_NAME,
   buildProxyWriterOptions,
-} from "../../proxies";
+} from "../../support/proxies";
 import {
   E2E_NAMESPACE,
   getNamespacedPodName,
@@ -27,7 +27,7 @@ import {
   SHOP_CLUSTER,
   runUnderWriteLoad,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 beforeAll(loadHaproxyImage, 600_000);
 afterAll(() => patchClusterSpec(SHOP_CLUSTER, { proxy: null }).catch(() => undefined), 120_000);

@@ -17,11 +17,11 @@ import { loadMysqldExporterImage } from "../../../kit/monitoring/image";
 import { loadHaproxyImage, loadProxysqlImage, loadMysqlRouterImage } from "../../../kit/proxy/image";
 import { PROXYSQL_BINARY_PATH } from "../../../kit/proxy/proxysql";
 import { sleep, waitFor } from "../../../kit/waits";
-import { createBackupAndWait, createBackupClaim } from "../../backups";
-import { listListeningSockets, readDocumentedListeners } from "../../listeners";
-import { waitForClusterMembers, patchClusterSpec } from "../../members";
-import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
-import { waitUntilReplicating, buildSourceReference } from "../../replicaClusters";
+import { createBackupAndWait, createBackupClaim } from "../../support/backups";
+import { listListeningSockets, readDocumentedListeners } from "../../support/listeners";
+import { waitForClusterMembers, patchClusterSpec } from "../../support/members";
+import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
+import { waitUntilReplicating, buildSourceReference } from "../../support/replicaClusters";
 
 const SOURCE: ClusterRef = { namespace: E2E_NAMESPACE, name: "ports" };
 /** A group, because a group always has the admin port. */

@@ -4,14 +4,19 @@ import { resourceNames } from "../../../../api/kinds/names";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { loadProxysqlImage } from "../../../kit/proxy/image";
 import { PROXYSQL_BINARY_PATH } from "../../../kit/proxy/proxysql";
-import { patchClusterSpec, switchPrimaryTo } from "../../members";
+import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
   waitForServiceTarget,
   waitForReadyProxies,
   SHOP_PROXY_NAME,
   buildProxyWriterOptions,
-} from "../../proxies";
-import { clusterTest, SHOP_CLUSTER, runUnderWriteLoad, ensureHealthyCluster } from "../../sharedCluster";
+} from "../../support/proxies";
+import {
+  clusterTest,
+  SHOP_CLUSTER,
+  runUnderWriteLoad,
+  ensureHealthyCluster,
+} from "../../support/sharedCluster";
 
 describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   beforeAll(() => loadProxysqlImage(PROXYSQL_BINARY_PATH ?? ""), 600_000);

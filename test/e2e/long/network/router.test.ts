@@ -13,13 +13,13 @@ import { readApplicationCredentials } from "../../../kit/clients/access";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { loadHaproxyImage, loadMysqlRouterImage } from "../../../kit/proxy/image";
 import { waitFor } from "../../../kit/waits";
-import { patchClusterSpec, switchPrimaryTo } from "../../members";
+import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
   waitForServiceTarget,
   waitForReadyProxies,
   SHOP_PROXY_NAME,
   buildProxyWriterOptions,
-} from "../../proxies";
+} from "../../support/proxies";
 import {
   E2E_NAMESPACE,
   getNamespacedPodName,
@@ -27,7 +27,7 @@ import {
   SHOP_CLUSTER,
   runUnderWriteLoad,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 beforeAll(async () => {
   await loadHaproxyImage();

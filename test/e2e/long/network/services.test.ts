@@ -25,7 +25,7 @@ import {
   readPrimaryStatus,
   patchClusterSpec,
   switchPrimaryTo,
-} from "../../members";
+} from "../../support/members";
 import {
   readSharedClusterView,
   E2E_NAMESPACE,
@@ -34,8 +34,12 @@ import {
   SHOP_CLUSTER,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import type { ClientEndpoint, ReconnectingClientSettings, EndpointStatistics } from "../reconnectingClients";
+} from "../../support/sharedCluster";
+import type {
+  ClientEndpoint,
+  ReconnectingClientSettings,
+  EndpointStatistics,
+} from "../../support/reconnectingClients";
 
 /** Unused addresses in the node network. */
 const BALANCER = { ip: "10.99.0.100", ipv6: "fd99::100" };
@@ -146,7 +150,7 @@ async function runWithReconnectingClients(
     ...(await readApplicationCredentials(SHOP_CLUSTER)),
     doors: endpoints,
   };
-  const program = [process.execPath, "--import", "tsx", "test/e2e/long/reconnectingClients.ts"];
+  const program = [process.execPath, "--import", "tsx", "test/e2e/support/reconnectingClients.ts"];
   const client = spawnInNetns(netns, program, { cwd: CHECKOUT_ROOT });
   let [output, errors] = ["", ""];
   client.stdout?.on("data", (data) => (output += String(data)));

@@ -32,9 +32,9 @@ import { loadMysqldExporterImage } from "../../../kit/monitoring/image";
 import { loadHaproxyImage } from "../../../kit/proxy/image";
 import { startS3Server, TEST_BUCKET_NAME, TEST_STORE_CREDENTIALS } from "../../../kit/stores/servers";
 import { waitFor } from "../../../kit/waits";
-import { createBackupAndWait, RESTORE_TIMEOUT_MS, waitForArchiveToReach } from "../../backups";
-import { waitForRemainingObjects } from "../../leftovers";
-import { clusterTest, runWithWriters } from "../../sharedCluster";
+import { createBackupAndWait, RESTORE_TIMEOUT_MS, waitForArchiveToReach } from "../../support/backups";
+import { waitForRemainingObjects } from "../../support/leftovers";
+import { clusterTest, runWithWriters } from "../../support/sharedCluster";
 
 const SHOP: ClusterRef = { namespace: "porpoise-e2e-strict", name: "shop" };
 const { namespace } = SHOP;

@@ -4,8 +4,8 @@ import { readCluster } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
 import { applyManifests, kubectl } from "../../../../sandbox/kube";
-import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../../operations";
-import { switchPrimaryTo } from "../../members";
+import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../../support/operations";
+import { switchPrimaryTo } from "../../support/members";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -13,8 +13,8 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 async function submitOperation(name: string, spec: object): Promise<void> {
   await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", name, "--ignore-not-found"]);

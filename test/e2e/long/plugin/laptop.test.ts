@@ -11,15 +11,15 @@ import {
   BIT_EXACT_VALUES_SQL,
   readContentsWithChecksums,
   readDatabaseContents,
-} from "../../../dumps/contents";
+} from "../../../kit/dumps/contents";
 import { LAYOUT_NOTES, LAYOUT_TOOLS, readLayoutDump } from "../../../dumps/layouts";
-import { buildMysqlServerCommands, DumpSourceServer } from "../../../dumps/servers";
-import { RECORDED_DUMPS_DIRECTORY } from "../../../dumps/shop";
+import { buildMysqlServerCommands, DumpSourceServer } from "../../../kit/dumps/servers";
+import { RECORDED_DUMPS_DIRECTORY } from "../../../kit/dumps/shop";
 import { applyCluster, deleteNamespace } from "../../../kit/cluster/create";
 import { readCluster, waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { installNpmPackage, packCheckout, type InstalledPackage } from "../../../kit/npmPackage";
 import { waitFor, waitUntil } from "../../../kit/waits";
-import { clusterTest } from "../../sharedCluster";
+import { clusterTest } from "../../support/sharedCluster";
 
 const SHOP: ClusterRef = { namespace: "e2e-laptop", name: "shop" };
 const LIMIT_MS = 600_000;

@@ -13,9 +13,9 @@ import {
   type ClusterRef,
 } from "../../../kit/cluster/read";
 import { createPluginCommandRunner, type PluginCommandRunner } from "../../../kit/plugin/program";
-import { createBackupClaim } from "../../backups";
-import { listInstanceNames, patchClusterSpec } from "../../members";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { createBackupClaim } from "../../support/backups";
+import { listInstanceNames, patchClusterSpec } from "../../support/members";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const DESK: ClusterRef = { namespace: E2E_NAMESPACE, name: "desk" };
 const COMMAND_TIMEOUT_MS = 400_000;

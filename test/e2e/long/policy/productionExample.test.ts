@@ -21,7 +21,7 @@ import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks } from "../../../samples/docCommands";
 import { PRODUCTION_EXAMPLE_TEXT } from "../../../samples/productionExample";
 import { runInUserShell } from "../../changes/userShell";
-import { clusterTest } from "../../sharedCluster";
+import { clusterTest } from "../../support/sharedCluster";
 
 const namespace = "production-policy";
 const SHOP: ClusterRef = { namespace, name: "shop" };

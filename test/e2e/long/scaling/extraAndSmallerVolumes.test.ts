@@ -9,15 +9,15 @@ import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
-import { patchClusterSpec, switchPrimaryTo } from "../../members";
+import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
   E2E_NAMESPACE,
   getNamespacedPodName,
   clusterTest,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 const LEAN: ClusterRef = { namespace: E2E_NAMESPACE, name: "lean" };
 const waitUntilUp = () => waitForHealthyCluster(LEAN, { deadlineMs: HEALTHY_TIMEOUT_MS });

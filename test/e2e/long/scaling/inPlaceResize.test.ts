@@ -4,7 +4,7 @@ import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { getSandboxKubeClient } from "../../../kit/cluster/read";
 import { waitUntil } from "../../../kit/waits";
 import type { Pod } from "../../../../lib/kube/objects";
-import { listInstanceNames, patchClusterSpec, switchPrimaryTo } from "../../members";
+import { listInstanceNames, patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
   getNamespacedPodName,
   SHOP_CLUSTER,
@@ -12,8 +12,8 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 const readPod = async (instance: string): Promise<Pod | undefined> => {
   const [namespace, name = ""] = getNamespacedPodName(instance).split("/");

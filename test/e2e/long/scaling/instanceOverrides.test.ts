@@ -6,7 +6,12 @@ import { readCluster, readInstancePods, type ClusterRef } from "../../../kit/clu
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor, waitUntil } from "../../../kit/waits";
 import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
-import { waitForClusterMembers, listInstanceNames, patchClusterSpec, switchPrimaryTo } from "../../members";
+import {
+  waitForClusterMembers,
+  listInstanceNames,
+  patchClusterSpec,
+  switchPrimaryTo,
+} from "../../support/members";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -15,8 +20,8 @@ import {
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 interface PodResources {
   readonly spec: {

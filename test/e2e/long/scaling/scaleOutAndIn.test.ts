@@ -11,8 +11,13 @@ import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
 import type { KubeObject } from "../../../../lib/kube/objects";
-import { listClusterClaims } from "../../leftovers";
-import { waitForClusterMembers, listInstanceNames, scaleCluster, switchPrimaryTo } from "../../members";
+import { listClusterClaims } from "../../support/leftovers";
+import {
+  waitForClusterMembers,
+  listInstanceNames,
+  scaleCluster,
+  switchPrimaryTo,
+} from "../../support/members";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -21,8 +26,8 @@ import {
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
   runWithWriters,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 const all = (count: number) => ({ members: listInstanceNames(SHOP_CLUSTER, count) });
 

@@ -15,16 +15,16 @@ import {
 } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
-import { patchClusterSpec, switchPrimaryTo } from "../../members";
-import { expectNoRestartOrFailover, snapshotClusterPods } from "../../operatorUpgrade";
+import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
+import { expectNoRestartOrFailover, snapshotClusterPods } from "../../support/operatorUpgrade";
 import {
   E2E_NAMESPACE,
   getNamespacedPodName,
   clusterTest,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 const GROWS: ClusterRef = { namespace: E2E_NAMESPACE, name: "grows" };
 const waitUntilUp = () => waitForHealthyCluster(GROWS, { deadlineMs: HEALTHY_TIMEOUT_MS });

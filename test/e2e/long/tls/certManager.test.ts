@@ -15,7 +15,7 @@ import { readApplicationCredentials } from "../../../kit/clients/access";
 import { connectWithCredentials, type ApplicationCredentials } from "../../../kit/clients/member";
 import { readCluster, readInstancePods, readSecret } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
-import { readPrimaryStatus, patchClusterSpec } from "../../members";
+import { readPrimaryStatus, patchClusterSpec } from "../../support/members";
 import {
   E2E_NAMESPACE,
   clusterTest,
@@ -23,7 +23,7 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 /** Covers a rolling restart and the five minutes that clients get to pick up a new CA. */
 const CA_ROTATION_TIMEOUT_MS = 600_000;

@@ -7,9 +7,9 @@ import { createTestCa } from "../../../kit/certificates";
 import { readApplicationCredentials } from "../../../kit/clients/access";
 import { readSecret } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
-import { queryPrimary } from "../../backups";
-import { readPrimaryStatus, patchClusterSpec } from "../../members";
-import { waitForOperationSuccess } from "../../operations";
+import { queryPrimary } from "../../support/backups";
+import { readPrimaryStatus, patchClusterSpec } from "../../support/members";
+import { waitForOperationSuccess } from "../../support/operations";
 import {
   readSharedClusterView,
   E2E_NAMESPACE,
@@ -19,7 +19,7 @@ import {
   runUnderWriteLoad,
   HEALTHY_TIMEOUT_MS,
   waitForClusterRecovery,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 /** Covers a rolling restart and the five minutes that clients get to pick up a new CA. */
 const CA_ROTATION_TIMEOUT_MS = 600_000;

@@ -7,8 +7,8 @@ import { readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { tagImageOnNodes } from "../../../../sandbox/images";
 import { applyManifests, kubectlJson } from "../../../../sandbox/kube";
-import { waitForClusterMembers, listInstanceNames, patchClusterSpec } from "../../members";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { waitForClusterMembers, listInstanceNames, patchClusterSpec } from "../../support/members";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const [BANK, CLUB]: readonly [ClusterRef, ClusterRef] = [
   { namespace: E2E_NAMESPACE, name: "bank" },

@@ -12,15 +12,15 @@ import { sleep, waitFor } from "../../../kit/waits";
 import type { Pod } from "../../../../lib/kube/objects";
 import { killPodProcess, disconnectNode, reconnectNode } from "../../../../sandbox/faults";
 import { kubectl } from "../../../../sandbox/kube";
-import { patchClusterSpec, switchPrimaryTo } from "../../members";
-import { checkWriteGap } from "../../writeGap";
+import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
+import { checkWriteGap } from "../../support/writeGap";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
   clusterTest,
   runUnderWriteLoad,
   ensureHealthyCluster,
-} from "../../sharedCluster";
+} from "../../support/sharedCluster";
 
 const CONVERGE_TIMEOUT_MS = 900_000;
 const NODE_OUTAGE_MS = 5_000;

@@ -10,8 +10,8 @@ import { formatMaintenanceTable, MaintenanceTally } from "../../../bench/rolling
 import { connectWithCredentials, readApplicationCredentials } from "../../../kit/clients/access";
 import { readServiceEndpoints, readServiceIp } from "../../../kit/cluster/read";
 import { waitUntil } from "../../../kit/waits";
-import { applyExampleOperation, waitForOperationSuccess } from "../../operations";
-import { clusterTest, E2E_NAMESPACE, ensureHealthyCluster, SHOP_CLUSTER } from "../../sharedCluster";
+import { applyExampleOperation, waitForOperationSuccess } from "../../support/operations";
+import { clusterTest, E2E_NAMESPACE, ensureHealthyCluster, SHOP_CLUSTER } from "../../support/sharedCluster";
 
 const POOLS = join(CHECKOUT_ROOT, "test/bench/rollingRestart/mysql2Pools.ts");
 

@@ -5,9 +5,9 @@ import { tagImageOnNodes } from "../../../../sandbox/images";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { getSandboxKubeClient, readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitUntil } from "../../../kit/waits";
-import { waitForRemainingObjects } from "../../leftovers";
-import { patchClusterSpec, readPrimaryStatus } from "../../members";
-import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { waitForRemainingObjects } from "../../support/leftovers";
+import { patchClusterSpec, readPrimaryStatus } from "../../support/members";
+import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const SOLO: ClusterRef = { namespace: E2E_NAMESPACE, name: "solo" };
 const POD = { apiVersion: "v1", kind: "Pod", namespace: E2E_NAMESPACE, name: "solo-0-0" };

@@ -10,8 +10,8 @@ import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
 import { tagImageOnNodes } from "../../../../sandbox/images";
 import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
-import { listInstanceNames, switchPrimaryTo } from "../../members";
-import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../../operations";
+import { listInstanceNames, switchPrimaryTo } from "../../support/members";
+import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../../support/operations";
 import {
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -20,8 +20,8 @@ import {
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
   ensureHealthyCluster,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 interface PodImages {
   readonly spec: {

@@ -9,7 +9,7 @@ import {
   type ClusterRef,
 } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
-import { patchClusterSpec } from "../../members";
+import { patchClusterSpec } from "../../support/members";
 
 const CLUSTER: ClusterRef = { namespace: "porpoise-e2e-pools", name: "news" };
 const VOTERS = ["news-0", "news-1", "news-witness"];

@@ -6,10 +6,10 @@ import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import type { ClusterRef } from "../../../kit/cluster/read";
 import { buildMysqlSeriesImage } from "../../../kit/seriesImage";
 import { waitFor } from "../../../kit/waits";
-import { queryPrimary } from "../../backups";
-import { waitForClusterMembers } from "../../members";
-import { buildOperationManifest, readOperation } from "../../operations";
-import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../sharedCluster";
+import { queryPrimary } from "../../support/backups";
+import { waitForClusterMembers } from "../../support/members";
+import { buildOperationManifest, readOperation } from "../../support/operations";
+import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const CHECKED: ClusterRef = { namespace: E2E_NAMESPACE, name: "checked" };
 const WAIT = { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 1_000 };

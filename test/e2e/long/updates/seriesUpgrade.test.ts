@@ -10,15 +10,15 @@ import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/clust
 import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { PRIMARY_FAULT_INJECTORS, measureFaultImpact, getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
-import { listInstanceNames, patchClusterSpec, switchPrimaryTo } from "../../members";
+import { listInstanceNames, patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
   E2E_NAMESPACE,
   clusterTest,
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
-} from "../../sharedCluster";
-import { checkWriteGap } from "../../writeGap";
+} from "../../support/sharedCluster";
+import { checkWriteGap } from "../../support/writeGap";
 
 const OLD: ClusterRef = { namespace: E2E_NAMESPACE, name: "old" };
 /** Each instance upgrades MySQL's system tables on its first start. */

@@ -17,7 +17,7 @@ import {
   MysqldLab,
   LAB_SECRETS,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 let leader: LabMember;

@@ -9,14 +9,14 @@ import type { AccountsReport, DeclaredObjectState } from "../../../../api/wire/a
 import type { DesiredAccounts, DesiredDatabase, DesiredUser } from "../../../../api/wire/users";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { waitForBuiltInAccounts } from "../../firstTerm";
+import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
   MysqldLab,
   LONG_FENCE_TIMEOUTS,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 
 const DRIFT_CHECK_INTERVAL_MS = 1_000;
 

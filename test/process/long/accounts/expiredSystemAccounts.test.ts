@@ -9,7 +9,7 @@ import {
   MysqldLab,
   LAB_SECRETS,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 import { sleep, waitUntil } from "../../../kit/waits";
 
 let lab: MysqldLab;

@@ -5,14 +5,14 @@ import type { DesiredGrant, DesiredUser } from "../../../../api/wire/users";
 import { matchesLikePattern } from "../../../../api/mysql/like";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { waitUntil } from "../../../kit/waits";
-import { waitForBuiltInAccounts } from "../../firstTerm";
+import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
   MysqldLab,
   LONG_FENCE_TIMEOUTS,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 let leader: LabMember;

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { PasswordPolicy, DesiredAccounts } from "../../../../api/wire/users";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { waitForBuiltInAccounts } from "../../firstTerm";
+import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
@@ -14,7 +14,7 @@ import {
   LONG_FENCE_TIMEOUTS,
   LAB_SECRETS,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 
 const DRIFT_CHECK_INTERVAL_MS = 1_000;
 

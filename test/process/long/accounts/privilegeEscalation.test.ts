@@ -5,9 +5,9 @@
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { deriveLinkLogin } from "../../../../api/mysql/linkAccount";
-import { MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
-import { startFirstTerm, type LabFollowAction } from "../../firstTerm";
+import { startFirstTerm, type LabFollowAction } from "../../../kit/lab/firstTerm";
 
 let lab: MysqldLab;
 let leader: LabMember;

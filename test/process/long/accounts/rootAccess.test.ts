@@ -2,7 +2,7 @@
 import { connect } from "node:net";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { dumpAccounts } from "../../../../workloads/backup/dump/accounts";
+import { dumpAccounts } from "../../../../workloads/dump/accounts";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,

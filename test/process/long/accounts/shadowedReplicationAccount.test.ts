@@ -4,8 +4,14 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../../kit/waits";
-import { startFirstTerm, type LabFollowAction } from "../../firstTerm";
-import { LAB_CLUSTER_ID, MysqldLab, LONG_FENCE_TIMEOUTS, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { startFirstTerm, type LabFollowAction } from "../../../kit/lab/firstTerm";
+import {
+  LAB_CLUSTER_ID,
+  MysqldLab,
+  LONG_FENCE_TIMEOUTS,
+  LAB_SECRETS,
+  type LabMember,
+} from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 let leader: LabMember;

@@ -5,10 +5,10 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { AccountSecrets } from "../../../../agent/mysqld/options";
 import { getReplicationAccount } from "../../../../agent/mysqld/sql";
-import type { RaftEvent, MysqldAction } from "../../../../agent/raft/types";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import type { RaftEvent, MysqldAction } from "../../../../agent/raft/core/types";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
-import { startFirstTerm } from "../../firstTerm";
+import { startFirstTerm } from "../../../kit/lab/firstTerm";
 
 let lab: MysqldLab;
 let leader: LabMember;

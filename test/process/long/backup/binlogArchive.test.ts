@@ -18,24 +18,24 @@ import {
 } from "../../../../api/mysql/gtid";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   writeMysqldWrapperScript,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { LOOPBACK_PORTS } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { createSeededRandom } from "../../../kit/random";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { ensureDumpChroot } from "../../../dumps/servers";
+import { ensureDumpChroot } from "../../../kit/dumps/servers";
 import { readDocCommands } from "../../../samples/docCommands";
-import { queryExecutedGtidText } from "../../checksums";
-import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
-import { startSemiSyncPair, startBlockedCommits } from "../../semiSyncPair";
-import { createWriterTable, UniqueIdWriter } from "../../writers";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { startSemiSyncPair, startBlockedCommits } from "../../../kit/lab/semiSyncPair";
+import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 const KEY = "fedcba9876543210".repeat(4);
 const SOCKET = "/tmp/restored.sock";

@@ -2,8 +2,8 @@
 import { utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
-import { containsGtidText } from "../../../../agent/raft/logComparison";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { containsGtidText } from "../../../../agent/raft/core/logComparison";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import { LOOPBACK_PORTS, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/instance";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";

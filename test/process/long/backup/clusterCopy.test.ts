@@ -8,21 +8,21 @@ import { getBackupFolder } from "../../../../api/kinds/backupFolder";
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import type { RestoreTarget } from "../../../../api/wire/backups";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
-import type { JobMysqldConfig } from "../../../../workloads/backup/physical/mysqld";
-import { openBackupStore } from "../../../../workloads/backup/store/open";
+import type { JobMysqldConfig } from "../../../../workloads/job/mysqld";
+import { openBackupStore } from "../../../../workloads/store/open";
 import {
   listLeftoverFiles,
   prepareRestoreJobConfig,
   startBackupJobProcess,
   writeMysqldWrapperScript,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import {
   archiveNewTransactions,
   BinlogHistoryServer,
   removeDirectoryTree,
   storeDatadirAsBackup,
-} from "../../historyServer";
+} from "../../../kit/backup/historyServer";
 
 const ID = "5e0c1f7a-0000-4000-8000-000000000001";
 const ORIGINAL_UID = "4b0c1a5e-0000-4000-8000-000000000001";

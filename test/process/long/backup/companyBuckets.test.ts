@@ -10,8 +10,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { HeadObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { openBackupStore } from "../../../../workloads/backup/store/open";
-import { UPLOAD_PART_BYTES } from "../../../../workloads/backup/store/multipart";
+import { openBackupStore } from "../../../../workloads/store/open";
+import { UPLOAD_PART_BYTES } from "../../../../workloads/store/multipart";
 import { findFreePorts } from "../../../kit/apiserver/backgroundProcess";
 import { PROXY_LOGIN, startCompanyNetwork, type CompanyNetwork } from "../../../kit/stores/companyNetwork";
 import {

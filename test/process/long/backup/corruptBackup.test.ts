@@ -6,7 +6,7 @@ import {
   prepareBackupJobConfig,
   buildJobEncryptionConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 

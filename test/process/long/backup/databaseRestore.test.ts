@@ -9,12 +9,12 @@ import type { DatabaseRestoreConfig, DatabaseSwapConfig } from "../../../../api/
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { buildStagingDatabaseName } from "../../../../api/wire/stagingDatabases";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -23,16 +23,16 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import {
   readContentsWithChecksums,
   BIT_EXACT_VALUES_SQL,
   type DatabaseContents,
-} from "../../../dumps/contents";
-import { SHOP_FIXTURE_STATEMENTS } from "../../../dumps/shop";
-import { queryExecutedGtidText } from "../../checksums";
-import { declareRestoreAccount } from "../../restoreLogin";
-import { createWriterTable } from "../../writers";
+} from "../../../kit/dumps/contents";
+import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 let service: LoopbackService;

@@ -18,15 +18,15 @@ import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { createLoopbackAgentClient } from "../../../kit/process/controllerAgents";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep } from "../../../kit/waits";
 import { validateDatabase } from "../../../../webhooks/mysqldatabase/admission";
 import { validateUser } from "../../../../webhooks/mysqluser/admission";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
-import { createWriterTable } from "../../writers";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 /** Shorter than the test timeout, so that a failure reports what it was waiting for. */
 const TIMEOUT_MS = 570_000;

@@ -5,17 +5,17 @@
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../../../api/wire/stagingDatabases";
-import { dropSetAsideDatabases, swapDatabases } from "../../../../workloads/backup/databases/swap";
-import type { SqlQueryFunction } from "../../../../workloads/backup/databases/primary";
+import { dropSetAsideDatabases, swapDatabases } from "../../../../workloads/databaseRestore/swap";
+import type { SqlQueryFunction } from "../../../../workloads/databaseRestore/primary";
 import {
   createDatabaseRestoreRecord,
   type DatabaseRestoreRecord,
-} from "../../../../workloads/backup/databases/record";
-import { renameDatabasesForStaging } from "../../../../workloads/backup/databases/renameForStaging";
-import type { SqlResultRow } from "../../../../workloads/backup/physical/mysqld";
-import { readDatabaseContents, type DatabaseContents } from "../../../dumps/contents";
-import { buildMysqlServerCommands, DumpSourceServer } from "../../../dumps/servers";
-import { SHOP_FIXTURE_STATEMENTS } from "../../../dumps/shop";
+} from "../../../../workloads/databaseRestore/record";
+import { renameDatabasesForStaging } from "../../../../workloads/databaseRestore/renameForStaging";
+import type { SqlResultRow } from "../../../../workloads/job/mysqld";
+import { readDatabaseContents, type DatabaseContents } from "../../../kit/dumps/contents";
+import { buildMysqlServerCommands, DumpSourceServer } from "../../../kit/dumps/servers";
+import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
 
 const ID = "aaaaaaaa";
 const NAMES = ["shop", "stock"];

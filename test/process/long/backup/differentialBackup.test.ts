@@ -10,18 +10,18 @@ import {
   buildJobMysqldConfig,
   COPIED_DATA_MYSQLD_OPTIONS,
   JobMysqld,
-} from "../../../../workloads/backup/physical/mysqld";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
+} from "../../../../workloads/job/mysqld";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { LoopbackService } from "../../../kit/applications/service";
 import { extractCommit } from "../../../kit/extractRelease";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   buildJobEncryptionConfig,
   listLeftoverFiles,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   LOOPBACK_PORTS,
   LoopbackCluster,
@@ -31,12 +31,12 @@ import {
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { readDocCommands } from "../../../samples/docCommands";
-import { queryExecutedGtidText } from "../../checksums";
-import { InPlaceRestoreDriver } from "../../inPlaceRestoreDriver";
-import { readKeyringSealingKeyId } from "../../keyringStatus";
-import { findFilesContainingText } from "../../plainTextSearch";
-import { declareRestoreAccount } from "../../restoreLogin";
-import { createWriterTable } from "../../writers";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
+import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
+import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 type Success = Extract<BackupJobResult, { path: string }>;
 

@@ -9,14 +9,14 @@ import { inspectClosedCluster } from "../../../../capabilities/backup/archive/cl
 import { toDefaultedCluster } from "../../../../capabilities/core/cluster/cluster";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { buildSampleCluster } from "../../../kit/controller/fakes";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/cluster";
 import { LOOPBACK_PORTS } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../checksums";
-import { startGroupCluster, testInNamespace } from "../../groupCluster";
-import { createWriterTable, UniqueIdWriter } from "../../writers";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
+import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 const LONG_WAIT = { limitMs: 300_000 };
 

@@ -1,16 +1,16 @@
 /** A view that calls MD5() or SHA1() needs a component, which mysqld loads only with its grant tables. */
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { LoopbackService } from "../../../kit/applications/service";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { declareRestoreAccount } from "../../restoreLogin";
+import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 
 test("dumps and restores a database whose view calls MD5() and SHA1()", async () => {
   const clients = await resolveMysqlClientCommands();

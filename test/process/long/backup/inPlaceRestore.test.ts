@@ -11,18 +11,18 @@ import {
   listLeftoverFiles,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { InPlaceRestoreDriver } from "../../inPlaceRestoreDriver";
+import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import {
   measureLongestWriteGapMs,
   createWriterTable,
   runFaultUnderWrites,
   checkDataIntegrity,
   UniqueIdWriter,
-} from "../../writers";
+} from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 /** The instance on whose volume the data is swapped. */

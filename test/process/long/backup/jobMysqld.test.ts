@@ -3,15 +3,15 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createIoActivityProbe } from "../../../../workloads/backup/physical/activity";
-import { CLONE_PROGRESS_QUERY } from "../../../../workloads/backup/physical/clone";
+import { createIoActivityProbe } from "../../../../workloads/job/activity";
+import { CLONE_PROGRESS_QUERY } from "../../../../workloads/dataDirectory/clone";
 import {
   JobMysqld,
   NON_DURABLE_MYSQLD_OPTIONS,
   buildJobMysqldConfig,
-} from "../../../../workloads/backup/physical/mysqld";
-import { verifyCopiedData } from "../../../../workloads/backup/physical/verify";
-import { writeMysqldWrapperScript } from "../../../kit/process/backupJob";
+} from "../../../../workloads/job/mysqld";
+import { verifyCopiedData } from "../../../../workloads/dataDirectory/verify";
+import { writeMysqldWrapperScript } from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import { sleep, waitUntil } from "../../../kit/waits";
 

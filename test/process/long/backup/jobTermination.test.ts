@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { bundleEntryPoint } from "../../../../scripts/images/bundle";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
-import { startBackupJobProcess } from "../../../kit/process/backupJob";
+import { startBackupJobProcess } from "../../../kit/backup/backupJob";
 import { SampleBackupStore } from "../../../samples/differentialStore";
 
 test("a restore that is terminated before its download reports the signal", async () => {
@@ -11,7 +11,7 @@ test("a restore that is terminated before its download reports the signal", asyn
   await backups.backUp(path, { ibdata1: Buffer.alloc(1) });
   const directory = backups.writeFiles({});
   const program = join(directory, "backup.js");
-  await bundleEntryPoint(CHECKOUT_ROOT, "workloads/backup/main.ts", program);
+  await bundleEntryPoint(CHECKOUT_ROOT, "workloads/main.ts", program);
   // Terminates the Job while it waits for `mysqld --version`.
   const mysqld = ["sh", "-c", 'kill -TERM "$PPID"; exec sleep 60'];
   const config = { store: { kind: "directory", path: backups.locate() }, path, data: directory, mysqld };
@@ -27,7 +27,7 @@ test("a Job fails if its command can never finish", async () => {
     "hang.cjs": Buffer.from('require("node:fs/promises").readdir = () => new Promise(() => {});'),
   });
   const program = join(directory, "backup.js");
-  await bundleEntryPoint(CHECKOUT_ROOT, "workloads/backup/main.ts", program);
+  await bundleEntryPoint(CHECKOUT_ROOT, "workloads/main.ts", program);
   const env = { NODE_OPTIONS: `--require ${join(directory, "hang.cjs")}` };
   const config = { store: { kind: "directory", path: directory } };
   expect(await startBackupJobProcess(directory, "list", config, { program, env }).ended).toEqual({

@@ -9,14 +9,14 @@ import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildBackupPath, type DumpJobConfig, type BackupJobResult } from "../../../../api/wire/backups";
-import { parseBackupManifest } from "../../../../workloads/backup/catalog/manifest";
+import { parseBackupManifest } from "../../../../workloads/repository/catalog/manifest";
 import {
   prepareBackupJobConfig,
   listLeftoverFiles,
   prepareRestoreJobConfig,
   startBackupJobProcess,
   type BackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -26,14 +26,14 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import {
   readContentsWithChecksums,
   BIT_EXACT_VALUES_SQL,
   type DatabaseContents,
-} from "../../../dumps/contents";
-import { buildMysqlServerCommands, DumpSourceServer } from "../../../dumps/servers";
-import { SHOP_FIXTURE_STATEMENTS } from "../../../dumps/shop";
+} from "../../../kit/dumps/contents";
+import { buildMysqlServerCommands, DumpSourceServer } from "../../../kit/dumps/servers";
+import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
 import { readDocCommands } from "../../../samples/docCommands";
 
 const KEY = "0123456789abcdef".repeat(4);

@@ -4,12 +4,12 @@
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import type { LoopbackInstance } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
@@ -21,7 +21,7 @@ import {
   startGcsServer,
   startMinioServer,
 } from "../../../kit/stores/servers";
-import { createWriterTable } from "../../writers";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 const ONE_INSTANCE = { template: true, members: 1, ...RELAXED_FAILOVER_TIMING };
 const READ_ROWS = "SELECT id, SHA2(payload, 256) digest FROM app.orders ORDER BY id";

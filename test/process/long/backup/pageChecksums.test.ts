@@ -4,9 +4,9 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS } from "../../../../workloads/backup/physical/mysqld";
-import { findCorruptPage, verifyCopiedData } from "../../../../workloads/backup/physical/verify";
-import { writeMysqldWrapperScript } from "../../../kit/process/backupJob";
+import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS } from "../../../../workloads/job/mysqld";
+import { findCorruptPage, verifyCopiedData } from "../../../../workloads/dataDirectory/verify";
+import { writeMysqldWrapperScript } from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 
 const ROWS = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 900)

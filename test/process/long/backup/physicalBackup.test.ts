@@ -15,7 +15,7 @@ import {
   writeMysqldWrapperScript,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -26,8 +26,13 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { waitUntil } from "../../../kit/waits";
 import { readDocCommands } from "../../../samples/docCommands";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab } from "../../mysqldLab";
-import { createWriterTable, runFaultUnderWrites, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab } from "../../../kit/lab/mysqldLab";
+import {
+  createWriterTable,
+  runFaultUnderWrites,
+  checkDataIntegrity,
+  UniqueIdWriter,
+} from "../../../kit/clients/loopbackWriters";
 
 const KEY = "0123456789abcdef".repeat(4);
 const NEW_ID = "7d3c1a52-0000-4000-8000-00000000000";

@@ -9,20 +9,20 @@ import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { BackupJobResult, RestoreTarget } from "../../../../api/wire/backups";
 import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../../../api/mysql/gtid";
-import { BinlogSegmentStore } from "../../../../workloads/backup/archiver/segments";
-import { formatCommitTime } from "../../../../workloads/backup/archiver/spool";
-import { isIncludedInBackup } from "../../../../workloads/backup/physical/tar";
-import type { JobMysqldConfig } from "../../../../workloads/backup/physical/mysqld";
-import { replayBinlogs } from "../../../../workloads/backup/replay/replay";
-import { planBinlogReplay } from "../../../../workloads/backup/replay/planReplay";
-import { openBackupStore } from "../../../../workloads/backup/store/open";
+import { BinlogSegmentStore } from "../../../../workloads/repository/archive/segments";
+import { formatCommitTime } from "../../../../workloads/binlog/spool";
+import { isIncludedInBackup } from "../../../../workloads/repository/backups/tar";
+import type { JobMysqldConfig } from "../../../../workloads/job/mysqld";
+import { replayBinlogs } from "../../../../workloads/restore/replay/replay";
+import { planBinlogReplay } from "../../../../workloads/restore/replay/planReplay";
+import { openBackupStore } from "../../../../workloads/store/open";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import {
   listLeftoverFiles,
   writeMysqldWrapperScript,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage, TESTED_SERIES_FEATURES } from "../../../kit/process/mysqlPackage";
 import {
   archiveNewTransactions,
@@ -31,7 +31,7 @@ import {
   storeDatadirAsBackup,
   type BinlogFileTransaction,
   type TestBackupLocation,
-} from "../../historyServer";
+} from "../../../kit/backup/historyServer";
 
 const CLUSTER = "5e0c1f7a-0000-4000-8000-000000000001";
 const KEY = "0123456789abcdef".repeat(4);

@@ -6,17 +6,22 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../checksums";
-import { createWriterTable, runFaultUnderWrites, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import {
+  createWriterTable,
+  runFaultUnderWrites,
+  checkDataIntegrity,
+  UniqueIdWriter,
+} from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 let service: LoopbackService;

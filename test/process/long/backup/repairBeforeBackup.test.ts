@@ -2,8 +2,8 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { selectCloneSessionIds } from "../../../../lib/cloneSessions";
-import { prepareBackupJobConfig, startBackupJobProcess } from "../../../kit/process/backupJob";
+import { selectCloneSessionIds } from "../../../../utils/cloneSessions";
+import { prepareBackupJobConfig, startBackupJobProcess } from "../../../kit/backup/backupJob";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";

@@ -12,31 +12,31 @@ import {
   type DatabaseRestoreConfig,
 } from "../../../../api/wire/backups";
 import { buildStagingDatabaseName } from "../../../../api/wire/stagingDatabases";
-import { adoptSnapshotVolume } from "../../../../workloads/backup/physical/adopt";
-import { takePhysicalBackup, type BackupJobDependencies } from "../../../../workloads/backup/physical/backup";
-import { cloneCluster } from "../../../../workloads/backup/physical/cloneCluster";
+import { adoptSnapshotVolume } from "../../../../workloads/restore/adopt";
+import { takePhysicalBackup, type BackupJobDependencies } from "../../../../workloads/backup/physical";
+import { cloneCluster } from "../../../../workloads/restore/cloneCluster";
 import {
   COPIED_DATA_MYSQLD_OPTIONS,
   JobMysqld,
   buildJobMysqldConfig,
-} from "../../../../workloads/backup/physical/mysqld";
-import { getPartialDatadir } from "../../../../workloads/backup/physical/restoreMarker";
-import { restorePhysicalBackup } from "../../../../workloads/backup/physical/restore";
-import { verifySnapshotBackup } from "../../../../workloads/backup/physical/snapshot";
-import { resolveRestoreDestination } from "../../../../workloads/backup/physical/target";
-import { stageRestoredDatabases } from "../../../../workloads/backup/databases/stageDatabases";
-import { getRestoreRecordTable } from "../../../../workloads/backup/databases/record";
-import { takeLogicalBackup } from "../../../../workloads/backup/dump/dump";
-import { restoreLogicalBackup } from "../../../../workloads/backup/dump/restore";
-import { openBackupStore } from "../../../../workloads/backup/store/open";
-import type { BackupObjectStore } from "../../../../workloads/backup/store/store";
+} from "../../../../workloads/job/mysqld";
+import { getPartialDatadir } from "../../../../workloads/dataDirectory/restoreMarker";
+import { restorePhysicalBackup } from "../../../../workloads/restore/physical";
+import { verifySnapshotBackup } from "../../../../workloads/backup/snapshot";
+import { resolveRestoreDestination } from "../../../../workloads/dataDirectory/target";
+import { stageRestoredDatabases } from "../../../../workloads/databaseRestore/stageDatabases";
+import { getRestoreRecordTable } from "../../../../workloads/databaseRestore/record";
+import { takeLogicalBackup } from "../../../../workloads/dump/dump";
+import { restoreLogicalBackup } from "../../../../workloads/dump/restore";
+import { openBackupStore } from "../../../../workloads/store/open";
+import type { BackupObjectStore } from "../../../../workloads/store/store";
 import { LoopbackService } from "../../../kit/applications/service";
-import { prepareBackupJobConfig } from "../../../kit/process/backupJob";
+import { prepareBackupJobConfig } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
-import { declareRestoreAccount } from "../../restoreLogin";
-import { freezeProcess } from "../../../kit/process/freeze";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
+import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
+import { freezeProcess } from "../../../kit/faults/freeze";
 
 const ROWS = [{ id: 1 }, { id: 2 }];
 const MAX_ATTEMPTS = 30;

@@ -14,24 +14,24 @@ import {
   JobMysqld,
   NON_DURABLE_MYSQLD_OPTIONS,
   type JobMysqldConfig,
-} from "../../../../workloads/backup/physical/mysqld";
-import { getPartialDatadir } from "../../../../workloads/backup/physical/restoreMarker";
-import { restorePhysicalBackup } from "../../../../workloads/backup/physical/restore";
-import { resolveRestoreDestination } from "../../../../workloads/backup/physical/target";
-import { DATABASE_SWAP_STEPS } from "../../../../workloads/backup/databases/swapSteps";
-import type { SqlQueryFunction } from "../../../../workloads/backup/databases/primary";
-import { createDatabaseRestoreRecord } from "../../../../workloads/backup/databases/record";
-import { renameDatabasesForStaging } from "../../../../workloads/backup/databases/renameForStaging";
-import { openBackupStore } from "../../../../workloads/backup/store/open";
-import type { BackupObjectStore } from "../../../../workloads/backup/store/store";
-import { writeMysqldWrapperScript } from "../../../kit/process/backupJob";
+} from "../../../../workloads/job/mysqld";
+import { getPartialDatadir } from "../../../../workloads/dataDirectory/restoreMarker";
+import { restorePhysicalBackup } from "../../../../workloads/restore/physical";
+import { resolveRestoreDestination } from "../../../../workloads/dataDirectory/target";
+import { DATABASE_SWAP_STEPS } from "../../../../workloads/databaseRestore/swapSteps";
+import type { SqlQueryFunction } from "../../../../workloads/databaseRestore/primary";
+import { createDatabaseRestoreRecord } from "../../../../workloads/databaseRestore/record";
+import { renameDatabasesForStaging } from "../../../../workloads/databaseRestore/renameForStaging";
+import { openBackupStore } from "../../../../workloads/store/open";
+import type { BackupObjectStore } from "../../../../workloads/store/store";
+import { writeMysqldWrapperScript } from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import {
   archiveNewTransactions,
   BinlogHistoryServer,
   removeDirectoryTree,
   storeDatadirAsBackup,
-} from "../../historyServer";
+} from "../../../kit/backup/historyServer";
 
 const CLUSTER = "5e0c1f7a-0000-4000-8000-000000000001";
 

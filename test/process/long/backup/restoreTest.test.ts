@@ -5,23 +5,23 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseGtidSet } from "../../../../api/mysql/gtid";
 import type { BackupJobConfig, BackupManifest } from "../../../../api/wire/backups";
 import type { RestoreTestConfig, SqlAssertion } from "../../../../api/wire/restoreTest";
-import { buildJobMysqldConfig } from "../../../../workloads/backup/physical/mysqld";
-import { runSqlAssertion } from "../../../../workloads/backup/physical/sqlAssertion";
-import { openBackupStore } from "../../../../workloads/backup/store/open";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { buildJobMysqldConfig } from "../../../../workloads/job/mysqld";
+import { runSqlAssertion } from "../../../../workloads/restoreTest/sqlAssertion";
+import { openBackupStore } from "../../../../workloads/store/open";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   buildJobEncryptionConfig,
   listLeftoverFiles,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { LOOPBACK_PORTS, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { storeDatadirAsBackup } from "../../historyServer";
+import { storeDatadirAsBackup } from "../../../kit/backup/historyServer";
 
 let cluster: LoopbackCluster;
 let source: LoopbackInstance;

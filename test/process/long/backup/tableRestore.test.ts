@@ -7,17 +7,17 @@ import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildBackupPath, type DatabaseSwapConfig } from "../../../../api/wire/backups";
 import type { PartialRestoreConfig, TableSelection } from "../../../../api/wire/restore";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { LoopbackService } from "../../../kit/applications/service";
 import {
   buildJobEncryptionConfig,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LOOPBACK_PORTS, LoopbackCluster, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { declareRestoreAccount } from "../../restoreLogin";
+import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 
 const ORDERS = { database: "Shop", name: "Orders" };
 const SUCCEEDED = { path: expect.any(String) as string };

@@ -13,13 +13,13 @@ import {
   COPIED_DATA_MYSQLD_OPTIONS,
   JobMysqld,
   buildJobMysqldConfig,
-} from "../../../../workloads/backup/physical/mysqld";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+} from "../../../../workloads/job/mysqld";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -28,7 +28,7 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../checksums";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
 
 const LIMIT_MS = 120_000;
 

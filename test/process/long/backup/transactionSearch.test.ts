@@ -6,7 +6,7 @@ import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { StreamingProcess } from "../../../../cli/plugin/framework/command";
 import { listMemberSources } from "../../../../cli/plugin/transactions/sources";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   LOOPBACK_PORTS,
   LoopbackCluster,
@@ -19,10 +19,10 @@ import {
   runTransactionsCommand,
   startPodCommand,
   type SearchedCluster,
-} from "../../../kit/process/transactionSearch";
+} from "../../../kit/backup/transactionSearch";
 import { waitUntil } from "../../../kit/waits";
 import { LOGGED_CHANGES } from "../../../samples/loggedChanges";
-import { queryExecutedGtidText } from "../../checksums";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
 
 const LIMIT_MS = 120_000;
 

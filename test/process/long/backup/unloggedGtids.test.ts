@@ -5,13 +5,13 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseGtidSet, type GtidSet } from "../../../../api/mysql/gtid";
-import { readLastCommitStamp } from "../../../../workloads/backup/archiver/commitStamps";
-import { addNoOpTransactionGtids } from "../../../../workloads/backup/archiver/noOpTransactions";
-import type { BinlogSourceEndpoint } from "../../../../workloads/backup/archiver/source";
-import { prepareBackupJobConfig } from "../../../kit/process/backupJob";
+import { readLastCommitStamp } from "../../../../workloads/binlog/commitStamps";
+import { addNoOpTransactionGtids } from "../../../../workloads/binlog/noOpTransactions";
+import type { BinlogSourceEndpoint } from "../../../../workloads/binlog/source";
+import { prepareBackupJobConfig } from "../../../kit/backup/backupJob";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { queryExecutedGtidText } from "../../checksums";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
 
 let cluster: LoopbackCluster;
 let endpoint: BinlogSourceEndpoint;

@@ -11,13 +11,13 @@ import { buildBackupPath, type BackupJobResult, type RestoreJobConfig } from "..
 import type { SnapshotJobConfig } from "../../../../api/wire/snapshots";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
   type BackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -26,8 +26,8 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable, UniqueIdWriter } from "../../writers";
-import { freezeProcess } from "../../../kit/process/freeze";
+import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { freezeProcess } from "../../../kit/faults/freeze";
 
 const NET = 93;
 const NEW_ID = "7d3c1a52-0000-4000-8000-000000000193";

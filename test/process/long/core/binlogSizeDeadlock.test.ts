@@ -3,10 +3,10 @@
  * agent must never run both at the same time.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { MysqldLab, type LabMember } from "../../mysqldLab";
+import { MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
-import { startSemiSyncPair } from "../../semiSyncPair";
-import type { LabFollowAction } from "../../firstTerm";
+import { startSemiSyncPair } from "../../../kit/lab/semiSyncPair";
+import type { LabFollowAction } from "../../../kit/lab/firstTerm";
 
 let lab: MysqldLab;
 let replica: LabMember;

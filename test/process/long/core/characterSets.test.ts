@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { validateCharacterSet } from "../../../../webhooks/common/characterSets";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../mysqldLab";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
 
 const LIST_PATH = join(__dirname, "../../../../api/generated/collations.json");
 

@@ -3,11 +3,11 @@
  * later.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connectToMysqld } from "../../../../agent/mysqld/connect";
+import { connectToMysqld } from "../../../../agent/mysqld/connections/connect";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable } from "../../writers";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 /** Each of these options has broken the agent's sessions, or could. */
 const SESSION_OPTIONS = {

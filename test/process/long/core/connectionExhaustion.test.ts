@@ -3,7 +3,7 @@
  */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { buildConnectionExhaustionQuery } from "../../../../agent/mysqld/connectionExhaustion";
+import { buildConnectionExhaustionQuery } from "../../../../agent/mysqld/clients/connectionExhaustion";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -13,7 +13,7 @@ import {
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable } from "../../writers";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 const MAX_CONNECTIONS = 40;
 let cluster: LoopbackCluster;

@@ -16,7 +16,7 @@ import {
   MYSQLD_BOOT_TIMEOUT_MS,
   MysqldLab,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 
 const MIB = 2 ** 20;
 /** This needs about 800 MiB. */

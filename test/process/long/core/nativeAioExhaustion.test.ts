@@ -2,7 +2,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab } from "../../mysqldLab";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab } from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 beforeAll(async () => {

@@ -8,19 +8,24 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import type { RestoreJobConfig } from "../../../../api/wire/backups";
 import { unpackImageRoot } from "../../../../sandbox/images";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   startBackupJobProcess,
   type BackupJobExit,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster } from "../../../kit/process/cluster";
 import { buildImageChrootCommand, chownToPodUser } from "../../../kit/process/imageRoot";
 import { POD_NODE_BINARY, LOOPBACK_PORTS } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../checksums";
-import { NO_DATA_LOSS, createWriterTable, runFaultUnderWrites, checkDataIntegrity } from "../../writers";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  runFaultUnderWrites,
+  checkDataIntegrity,
+} from "../../../kit/clients/loopbackWriters";
 
 const REPOSITORY = join(__dirname, "../../../..");
 let image = "";

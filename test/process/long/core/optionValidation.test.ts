@@ -16,7 +16,7 @@ import {
 import {
   buildValidationCommand,
   renderTrialOptions,
-} from "../../../../capabilities/core/run/preflight/trialPod";
+} from "../../../../capabilities/core/restarts/preflight/trialPod";
 
 let mysqld: MysqlPackage;
 let directory: string;

@@ -3,10 +3,10 @@
  * must still work.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { MysqldAction } from "../../../../agent/raft/types";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../mysqldLab";
+import type { MysqldAction } from "../../../../agent/raft/core/types";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { startSemiSyncPair } from "../../semiSyncPair";
+import { startSemiSyncPair } from "../../../kit/lab/semiSyncPair";
 
 let lab: MysqldLab;
 let member: LabMember;

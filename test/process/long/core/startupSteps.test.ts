@@ -3,9 +3,9 @@ import { existsSync } from "node:fs";
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { createGroupMysqld } from "../../../../agent/groupReplication";
-import { encryptExistingData } from "../../../../agent/mysqld/encryptData";
-import { findCorruptPage } from "../../../../workloads/backup/physical/verify";
+import { createGroupMysqld } from "../../../../agent/group/mysqld";
+import { encryptExistingData } from "../../../../agent/mysqld/storage/encryptData";
+import { findCorruptPage } from "../../../../workloads/dataDirectory/verify";
 import { waitUntil } from "../../../kit/waits";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
@@ -13,9 +13,13 @@ import {
   MysqldLab,
   LONG_FENCE_TIMEOUTS,
   type LabMember,
-} from "../../mysqldLab";
-import { STARTUP_FIXTURE_STATEMENTS, expectStartupComplete, PLAIN_TEXT_MARKER } from "../../startupFixture";
-import { findFilesContainingText } from "../../plainTextSearch";
+} from "../../../kit/lab/mysqldLab";
+import {
+  STARTUP_FIXTURE_STATEMENTS,
+  expectStartupComplete,
+  PLAIN_TEXT_MARKER,
+} from "../../../kit/lab/startupFixture";
+import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 
 let plainLab: MysqldLab;
 let backup: string;

@@ -13,7 +13,7 @@ import {
   MysqldLab,
   LAB_SECRETS,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
 
 const VOLUME_MIB = 900;

@@ -12,10 +12,19 @@ import { advanceSiteRejoin } from "../../../../capabilities/failover/sites/rejoi
 import type { LoopbackInstance } from "../../../kit/process/cluster";
 import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../checksums";
-import { CASCADING_ROW_CHANGES, ALL_TYPE_ROW_CHANGES, CREATE_ALL_TYPE_TABLES } from "../../columnTypeFixture";
-import { SITE_CLUSTER_IDS, getOtherSite, TwoSiteHarness, type TestSiteName } from "../../twoSites";
-import { UniqueIdWriter } from "../../writers";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import {
+  CASCADING_ROW_CHANGES,
+  ALL_TYPE_ROW_CHANGES,
+  CREATE_ALL_TYPE_TABLES,
+} from "../../../kit/migration/columnTypeFixture";
+import {
+  SITE_CLUSTER_IDS,
+  getOtherSite,
+  TwoSiteHarness,
+  type TestSiteName,
+} from "../../../kit/process/twoSites";
+import { UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 const sites = new TwoSiteHarness(63);
 const { clusters } = sites;

@@ -3,11 +3,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { buildLinkAccountStatements } from "../../../../agent/systemAccounts/linkAccount";
+import { buildLinkAccountStatements } from "../../../../agent/accounts/system/linkAccount";
 import { isInternalAccountStatement } from "../../../../api/mysql/events";
 import { deriveLinkLogin } from "../../../../api/mysql/linkAccount";
 import type { CloneJobConfig } from "../../../../api/wire/clone";
-import { writeMysqldWrapperScript, startBackupJobProcess } from "../../../kit/process/backupJob";
+import { writeMysqldWrapperScript, startBackupJobProcess } from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,

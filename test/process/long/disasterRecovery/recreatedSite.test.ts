@@ -10,8 +10,8 @@ import { findSiteDivergence } from "../../../../capabilities/failover/sites/dive
 import { switchOverSites } from "../../../../capabilities/failover/sites/siteSwitchover";
 import { TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../../kit/process/instance";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../checksums";
-import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../../twoSites";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../../../kit/process/twoSites";
 
 const sites = new TwoSiteHarness(123);
 const { clusters } = sites;

@@ -12,7 +12,7 @@ import {
 import { LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { createLoopbackAgentClient } from "../../../kit/process/controllerAgents";
 import { waitFor } from "../../../kit/waits";
-import { SITE_CLUSTER_IDS, TwoSiteHarness } from "../../twoSites";
+import { SITE_CLUSTER_IDS, TwoSiteHarness } from "../../../kit/process/twoSites";
 
 const NAMES = { east: "a", west: "b" } as const;
 const grants = [{ scope: "orders.*", preset: "readWrite" }];

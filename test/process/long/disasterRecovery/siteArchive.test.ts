@@ -7,13 +7,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SiteReplicationStatus } from "../../../../api/wire/site";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
   type BackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -23,9 +23,9 @@ import {
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { startLinkBetweenClusters } from "../../../kit/process/siteLink";
 import { waitUntil } from "../../../kit/waits";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
-import { SITE_CLUSTER_IDS, SITE_WAIT_TIMEOUT_MS } from "../../twoSites";
-import { createWriterTable } from "../../writers";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
+import { SITE_CLUSTER_IDS, SITE_WAIT_TIMEOUT_MS } from "../../../kit/process/twoSites";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 const LINK_PORT = 29_581;
 

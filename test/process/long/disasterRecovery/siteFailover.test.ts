@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import { SITE_WAIT_TIMEOUT_MS, TwoSiteHarness } from "../../twoSites";
-import { freezeProcess } from "../../../kit/process/freeze";
+import { SITE_WAIT_TIMEOUT_MS, TwoSiteHarness } from "../../../kit/process/twoSites";
+import { freezeProcess } from "../../../kit/faults/freeze";
 
 const sites = new TwoSiteHarness(146);
 

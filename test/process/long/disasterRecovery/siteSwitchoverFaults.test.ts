@@ -5,10 +5,10 @@
  */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { SitePrimaryClient } from "../../../../capabilities/core/run/siteClients";
+import type { SitePrimaryClient } from "../../../../capabilities/core/lookups/siteClients";
 import { switchOverSites } from "../../../../capabilities/failover/sites/siteSwitchover";
 import { CounterWorkload, CREATE_COUNTER_STATEMENTS, READ_COUNTER_SQL } from "../../../kit/clients/counter";
-import { freezeInCgroup } from "../../../kit/process/cgroupFreezer";
+import { freezeInCgroup } from "../../../kit/faults/cgroupFreezer";
 import { connectAsApplication } from "../../../kit/process/cluster";
 import { createSeededRandom } from "../../../kit/random";
 import { sleep, waitUntil } from "../../../kit/waits";
@@ -18,7 +18,7 @@ import {
   getOtherSite,
   TwoSiteHarness,
   type TestSiteName,
-} from "../../twoSites";
+} from "../../../kit/process/twoSites";
 
 const [N = 0, SEED = 0, MEMBERS = 0] = Object.entries({ N: 8, SEED: 1, MEMBERS: 3 }).map(([name, usual]) =>
   Number(process.env[name] ?? usual),

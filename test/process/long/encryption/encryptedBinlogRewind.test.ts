@@ -10,9 +10,9 @@ import { formatGtidList } from "../../../../api/mysql/binlog";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { KeyringManager } from "../../../../lib/keyring/manager";
 import { waitUntil } from "../../../kit/waits";
-import { readStableChecksums } from "../../checksums";
-import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS } from "../../mysqldLab";
-import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../semiSyncPair";
+import { readStableChecksums } from "../../../kit/process/checksums";
+import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS } from "../../../kit/lab/mysqldLab";
+import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../../kit/lab/semiSyncPair";
 
 let lab: MysqldLab;
 let pair: SemiSyncPair;

@@ -10,13 +10,13 @@ import { scanBinlogFile } from "../../../../agent/binlog/scan";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { KeyringManager } from "../../../../lib/keyring/manager";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   buildJobEncryptionConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -25,11 +25,11 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../checksums";
-import { readKeyringSealingKeyId } from "../../keyringStatus";
-import { InPlaceRestoreDriver } from "../../inPlaceRestoreDriver";
-import { findFilesContainingText } from "../../plainTextSearch";
-import { createWriterTable, UniqueIdWriter } from "../../writers";
+import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
+import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
+import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 const [FIRST_KEY, SECOND_KEY] = ["first key, long enough", "second key, long enough"];
 const LONG_MS = 300_000;

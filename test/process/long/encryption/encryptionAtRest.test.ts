@@ -11,12 +11,12 @@ import {
   buildJobEncryptionConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { readKeyringSealingKeyId } from "../../keyringStatus";
-import { findFilesContainingText } from "../../plainTextSearch";
+import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
+import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 
 const FIRST_KEY = "first key, long enough\n";
 const LONG_MS = 300_000;

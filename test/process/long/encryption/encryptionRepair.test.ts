@@ -14,8 +14,8 @@ import {
   expectStartupComplete,
   PLAIN_TEXT_MARKER,
   SELECT_STARTUP_RESULTS,
-} from "../../startupFixture";
-import { findFilesContainingText } from "../../plainTextSearch";
+} from "../../../kit/lab/startupFixture";
+import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 
 const KEY = "a key that is long enough";
 const limitMs = 120_000;

@@ -9,7 +9,12 @@ import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/clu
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { createSeededRandom } from "../../../kit/random";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  checkDataIntegrity,
+  UniqueIdWriter,
+} from "../../../kit/clients/loopbackWriters";
 
 const LONG_MS = 300_000;
 const seed = Number(process.env["SEED"] ?? Date.now() % 100_000);

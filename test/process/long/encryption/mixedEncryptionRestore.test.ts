@@ -15,7 +15,7 @@ import {
   writeMysqldWrapperScript,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -24,9 +24,9 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
-import { declareRestoreAccount } from "../../restoreLogin";
-import { findFilesContainingText } from "../../plainTextSearch";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
+import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
+import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 
 const KEY = "a key that nobody guesses";
 const LONG_MS = 300_000;

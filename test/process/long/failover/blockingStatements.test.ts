@@ -3,10 +3,10 @@
  * throttled replication link.
  */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { ThrottledRelay } from "../../throttledRelay";
-import { MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { ThrottledRelay } from "../../../kit/faults/throttledRelay";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { startFirstTerm } from "../../firstTerm";
+import { startFirstTerm } from "../../../kit/lab/firstTerm";
 
 /** In production the stall timeout is 10 s and the probe interval is 5 s. */
 const STALLED_MS = 2_000;

@@ -2,9 +2,9 @@
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../../kit/waits";
-import { startFirstTerm, type LabFollowAction } from "../../firstTerm";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
-import { TruncatingRelay } from "../../truncatingRelay";
+import { startFirstTerm, type LabFollowAction } from "../../../kit/lab/firstTerm";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { TruncatingRelay } from "../../../kit/faults/truncatingRelay";
 
 let lab: MysqldLab;
 let a: LabMember;

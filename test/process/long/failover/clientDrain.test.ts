@@ -1,8 +1,8 @@
 /** Tests how real members drain their clients before a restart or a switchover. */
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { mayStoredObjectsReadInsertIds } from "../../../../agent/drain/insertIds";
-import { readEndpointSliceFile } from "../../../../agent/publish";
+import { mayStoredObjectsReadInsertIds } from "../../../../agent/routing/drain/insertIds";
+import { readEndpointSliceFile } from "../../../../agent/routing/publish";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../../kit/process/cluster";
@@ -10,7 +10,7 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { PROXYSQL_BINARY_PATH, startProxysqlPod, waitForProxysqlReady } from "../../../kit/proxy/proxysql";
 import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
-import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../proxyScenarios";
+import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../../kit/proxy/scenarios";
 
 const NET = 179;
 const INSERT = "INSERT INTO orders () VALUES ()";

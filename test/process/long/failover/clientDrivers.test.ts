@@ -10,7 +10,7 @@ import { startLoopbackTarget } from "../../../kit/applications/loopback";
 import { APPLICATION_FAULTS, type ApplicationTestCluster } from "../../../kit/applications/target";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep } from "../../../kit/waits";
-import { DriverSuite, SELECT_DRIVER_ROWS, CREATE_DRIVER_TABLES } from "../../drivers";
+import { DriverSuite, SELECT_DRIVER_ROWS, CREATE_DRIVER_TABLES } from "../../../kit/clients/drivers";
 
 /** The host name in the Secrets under test. */
 const SERVICE = "shop.retail.svc.cluster.local";

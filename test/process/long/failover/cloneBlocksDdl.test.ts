@@ -8,10 +8,10 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { getReplicationAccount } from "../../../../agent/mysqld/sql";
 import { getLastGtidNumber, parseGtidSet } from "../../../../api/mysql/gtid";
 import { waitUntil } from "../../../kit/waits";
-import { LAB_SECRETS, MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../mysqldLab";
-import { startSemiSyncPair, type SemiSyncPair } from "../../semiSyncPair";
-import { ThrottledRelay } from "../../throttledRelay";
-import { createWideTable } from "../../wideTable";
+import { LAB_SECRETS, MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
+import { startSemiSyncPair, type SemiSyncPair } from "../../../kit/lab/semiSyncPair";
+import { ThrottledRelay } from "../../../kit/faults/throttledRelay";
+import { createWideTable } from "../../../kit/lab/wideTable";
 
 const MIB = 2 ** 20;
 const ACTION_TIMEOUT_MS = 15_000;

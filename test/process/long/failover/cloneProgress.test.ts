@@ -1,10 +1,10 @@
 /** A clone is aborted only if neither the donor nor the recipient is working on it. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { MysqldAction } from "../../../../agent/raft/types";
+import type { MysqldAction } from "../../../../agent/raft/core/types";
 import { waitUntil } from "../../../kit/waits";
-import { LAB_SECRETS, MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../mysqldLab";
-import { startSemiSyncPair } from "../../semiSyncPair";
-import { ThrottledRelay } from "../../throttledRelay";
+import { LAB_SECRETS, MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
+import { startSemiSyncPair } from "../../../kit/lab/semiSyncPair";
+import { ThrottledRelay } from "../../../kit/faults/throttledRelay";
 
 const OLD_TABLES = 1_000;
 

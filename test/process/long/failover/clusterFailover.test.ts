@@ -7,8 +7,13 @@ import type { FailoverRecord } from "../../../../api/wire/memberStatus";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { NO_DATA_LOSS, createWriterTable, runFaultUnderWrites, checkDataIntegrity } from "../../writers";
-import { freezeProcess } from "../../../kit/process/freeze";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  runFaultUnderWrites,
+  checkDataIntegrity,
+} from "../../../kit/clients/loopbackWriters";
+import { freezeProcess } from "../../../kit/faults/freeze";
 
 let cluster: LoopbackCluster;
 

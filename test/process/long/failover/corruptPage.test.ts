@@ -3,13 +3,18 @@ import { readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { DAMAGED_PAGE, buildVictimScanSql, buildVictimTableSql, damagePage } from "../../../kit/corruptPage";
+import {
+  DAMAGED_PAGE,
+  buildVictimScanSql,
+  buildVictimTableSql,
+  damagePage,
+} from "../../../kit/faults/corruptPage";
 import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { startGroupCluster, testInNamespace } from "../../groupCluster";
-import { startWritableCluster, switchOverTo, waitForRoles } from "../../stalls";
-import { NO_DATA_LOSS, checkDataIntegrity, runFaultUnderWrites } from "../../writers";
+import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
+import { startWritableCluster, switchOverTo, waitForRoles } from "../../../kit/faults/stalls";
+import { NO_DATA_LOSS, checkDataIntegrity, runFaultUnderWrites } from "../../../kit/clients/loopbackWriters";
 
 const TABLE = "app.victim";
 /** The tests decide when the page is read. */

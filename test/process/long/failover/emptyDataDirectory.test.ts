@@ -5,7 +5,12 @@ import { afterEach, expect, test } from "vitest";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { NO_DATA_LOSS, createWriterTable, runFaultUnderWrites, checkDataIntegrity } from "../../writers";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  runFaultUnderWrites,
+  checkDataIntegrity,
+} from "../../../kit/clients/loopbackWriters";
 import type { LoopbackInstance } from "../../../kit/process/instance";
 
 let cluster: LoopbackCluster;

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { buildSetLoginDelaysSql } from "../../../../agent/replication/acknowledgers/loginDelays";
+import { buildSetLoginDelaysSql } from "../../../../agent/raft/mysqld/acknowledgers/loginDelays";
 import { listUnfixedRisks } from "../../../../api/wire/safetyFixes";
 import {
   BINLOG_PASSWORD,
@@ -21,8 +21,8 @@ import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgents } from "../../../kit/process/releasedAgents";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { ExternalTestServer } from "../../externalServer";
-import { freezeProcess } from "../../../kit/process/freeze";
+import { ExternalTestServer } from "../../../kit/migration/externalServer";
+import { freezeProcess } from "../../../kit/faults/freeze";
 
 const INIT_CONNECT = "SET @greeting = 'a;b'";
 const MEMBER_LOGIN = { user: "porpoise_repl", password: TEST_MYSQL_ACCOUNTS.system.password };

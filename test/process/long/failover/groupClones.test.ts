@@ -3,10 +3,10 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
-import { prepareBackupJobConfig, startBackupJobProcess } from "../../../kit/process/backupJob";
+import { prepareBackupJobConfig, startBackupJobProcess } from "../../../kit/backup/backupJob";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { createWideTable } from "../../wideTable";
-import { startGroupCluster, testInNamespace } from "../../groupCluster";
+import { createWideTable } from "../../../kit/lab/wideTable";
+import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
 
 testInNamespace(
   "a group's new primary ends a backup that blocks DDL, and a joining member reports its clone",

@@ -8,7 +8,7 @@ import {
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { startGroupCluster, testInNamespace } from "../../groupCluster";
+import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
 
 const POLL = { timeout: 30_000, interval: 250 };
 /** This is longer than a former primary stays closed after the primary Service has stopped naming it. */

@@ -4,9 +4,9 @@ import { expect } from "vitest";
 import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import { waitUntil } from "../../../kit/waits";
-import { GROUP_TEST_CONFIG, startGroupCluster, testInNamespace } from "../../groupCluster";
-import { findFilesContainingText } from "../../plainTextSearch";
-import { ReconnectingWriters } from "../../reconnectingWriters";
+import { GROUP_TEST_CONFIG, startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
+import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { ReconnectingWriters } from "../../../kit/clients/reconnectingWriters";
 
 const SIZE_LIMIT = "group_replication_transaction_size_limit";
 const MARKER = "text-that-must-be-encrypted";

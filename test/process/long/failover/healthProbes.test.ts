@@ -5,7 +5,7 @@ import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import { LOOPBACK_PORTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { startGroupCluster, testInNamespace } from "../../groupCluster";
+import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
 
 const waitForStatus = (what: string, instance: LoopbackInstance, check: (status: MemberStatus) => boolean) =>
   waitUntil(`${what} on ${instance.name}`, async () => check(await instance.status()));

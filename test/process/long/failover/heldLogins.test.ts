@@ -10,7 +10,7 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { createWriterTable } from "../../writers";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 const releases: (() => void)[] = [];

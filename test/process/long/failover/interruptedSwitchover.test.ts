@@ -6,7 +6,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { NO_DATA_LOSS, createWriterTable, runFaultUnderWrites, checkDataIntegrity } from "../../writers";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  runFaultUnderWrites,
+  checkDataIntegrity,
+} from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {

@@ -1,14 +1,14 @@
 /** Tests that a leader which is still applying its relay log hands over to a member that can open at once. */
 import { expect } from "vitest";
-import { setLinkDown, setLinkUp } from "../../../faults/network";
+import { setLinkDown, setLinkUp } from "../../../kit/faults/network";
 import {
   expectHandOverToReplica,
   makeReplicasLag,
   waitForHandOver,
   waitForLaggingLeader,
-} from "../../laggingReplicas";
-import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../namespaces";
-import { startWritableCluster } from "../../stalls";
+} from "../../../kit/faults/laggingReplicas";
+import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../../kit/faults/namespaces";
+import { startWritableCluster } from "../../../kit/faults/stalls";
 
 testInNamespace(
   "after the primary's node is lost, a lagging leader hands over to the current replica",

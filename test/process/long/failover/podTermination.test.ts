@@ -9,16 +9,16 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import type { Ext4Volume } from "../../../kit/process/ext4Volume";
-import { moveToPowerLossVolume } from "../../powerLossVolume";
+import type { Ext4Volume } from "../../../kit/faults/ext4Volume";
+import { moveToPowerLossVolume } from "../../../kit/faults/powerLossVolume";
 import {
   NO_DATA_LOSS,
   createWriterTable,
   runFaultUnderWrites,
   checkDataIntegrity,
   UniqueIdWriter,
-} from "../../writers";
-import { freezeProcess } from "../../../kit/process/freeze";
+} from "../../../kit/clients/loopbackWriters";
+import { freezeProcess } from "../../../kit/faults/freeze";
 
 /** The shutdown timeout of a pod with the default grace period. */
 const DEFAULT_SHUTDOWN_LIMIT_MS = "115000";

@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { readGtidsFromLogs } from "../../../../agent/binlog/locate";
 import { containsGtidSet, countGtids, parseGtidSet } from "../../../../api/mysql/gtid";
-import { fsyncPath } from "../../../../lib/fsyncPath";
+import { fsyncPath } from "../../../../utils/fsyncPath";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import type { Ext4Volume } from "../../../kit/process/ext4Volume";
+import type { Ext4Volume } from "../../../kit/faults/ext4Volume";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { moveToPowerLossVolume } from "../../powerLossVolume";
-import { checkDataIntegrity, createWriterTable, NO_DATA_LOSS } from "../../writers";
+import { moveToPowerLossVolume } from "../../../kit/faults/powerLossVolume";
+import { checkDataIntegrity, createWriterTable, NO_DATA_LOSS } from "../../../kit/clients/loopbackWriters";
 
 const RECOVERED = expect.stringMatching(/^RecoveredAfterPowerLoss/);
 const CLONED = expect.stringMatching(/^Cloned/);

@@ -6,17 +6,21 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet, type GtidText } from "../../../../api/mysql/gtid";
-import type { ElectedLeaderInfo, MysqldAction } from "../../../../agent/raft/types";
-import { readLastBinlogName, overwriteWithZeros, decodeDiscardedBinlog } from "../../binaryLogs";
-import { readStableChecksums } from "../../checksums";
-import { waitForBuiltInAccounts } from "../../firstTerm";
+import type { ElectedLeaderInfo, MysqldAction } from "../../../../agent/raft/core/types";
+import {
+  readLastBinlogName,
+  overwriteWithZeros,
+  decodeDiscardedBinlog,
+} from "../../../kit/faults/binaryLogs";
+import { readStableChecksums } from "../../../kit/process/checksums";
+import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
   MysqldLab,
   LAB_SECRETS,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
 
 let lab: MysqldLab;

@@ -1,9 +1,9 @@
 /** Tests a new primary that has a large relay log to apply before it can accept writes. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
-import { MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
-import { startFirstTerm } from "../../firstTerm";
+import { startFirstTerm } from "../../../kit/lab/firstTerm";
 
 const STALL_MS = 500;
 

@@ -50,7 +50,7 @@ async function countMajorFaults(mode) {
   ftruncateSync(binlog, 1_536 << 20);
   closeSync(binlog);
   writeFileSync(join(folder, "program.cjs"), PROGRAM);
-  await bundleEntryPoint(CHECKOUT_ROOT, "agent/residentCode.ts", join(folder, "residentCode.cjs"));
+  await bundleEntryPoint(CHECKOUT_ROOT, "agent/runtime/residentCode.ts", join(folder, "residentCode.cjs"));
   const script = `echo $$ >"$1/cgroup.procs" && dd if="$2" of=node bs=4M conv=fsync status=none &&
     chmod +x node && exec ./node program.cjs "$3"`;
   const args = ["-c", script, "sh", cgroup, process.execPath, mode];

@@ -3,17 +3,17 @@
  * fencing tests that run in CI are in test/process/failover/fencing.test.ts.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { RaftEvent } from "../../../../agent/raft/types";
+import type { RaftEvent } from "../../../../agent/raft/core/types";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
   MysqldLab,
   LAB_SECRETS,
   type LabMember,
-} from "../../mysqldLab";
-import { waitUntilStopped } from "../../../kit/process/freeze";
+} from "../../../kit/lab/mysqldLab";
+import { waitUntilStopped } from "../../../kit/faults/freeze";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../semiSyncPair";
+import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../../kit/lab/semiSyncPair";
 
 let lab: MysqldLab;
 let pair: SemiSyncPair;

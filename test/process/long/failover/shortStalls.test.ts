@@ -1,13 +1,13 @@
 /** Tests that a short stall is only a pause for clients, also when the members are far apart. */
 import { tmpdir } from "node:os";
 import { expect } from "vitest";
-import { delayPeerTraffic } from "../../../faults/delay";
-import { setLinkDown, setLinkUp } from "../../../faults/network";
-import { freezeInCgroup } from "../../../kit/process/cgroupFreezer";
+import { delayPeerTraffic } from "../../../faults/members/delay";
+import { setLinkDown, setLinkUp } from "../../../kit/faults/network";
+import { freezeInCgroup } from "../../../kit/faults/cgroupFreezer";
 import type { LoopbackCluster } from "../../../kit/process/cluster";
-import { waitUntilStopped } from "../../../kit/process/freeze";
+import { waitUntilStopped } from "../../../kit/faults/freeze";
 import { sleep } from "../../../kit/waits";
-import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../namespaces";
+import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../../kit/faults/namespaces";
 import {
   SHORT_STALL_MS,
   cutAllMembersFor,
@@ -17,7 +17,7 @@ import {
   startWritableCluster,
   switchOverTo,
   waitForSuccessor,
-} from "../../stalls";
+} from "../../../kit/faults/stalls";
 
 const ROUND_TRIP_MS = 160;
 const QUIET_MS = 20_000;

@@ -3,8 +3,14 @@
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { getReplicationAccount } from "../../../../agent/mysqld/sql";
-import { startFirstTerm, type LabFollowAction } from "../../firstTerm";
-import { LAB_CLUSTER_ID, MysqldLab, LONG_FENCE_TIMEOUTS, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { startFirstTerm, type LabFollowAction } from "../../../kit/lab/firstTerm";
+import {
+  LAB_CLUSTER_ID,
+  MysqldLab,
+  LONG_FENCE_TIMEOUTS,
+  LAB_SECRETS,
+  type LabMember,
+} from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 let leader: LabMember;

@@ -3,11 +3,11 @@
  * previous primary rejoins without a clone.
  */
 import { expect, onTestFinished } from "vitest";
-import { blockPortForPeers } from "../../../faults/network";
-import { freezeInCgroup } from "../../../kit/process/cgroupFreezer";
+import { blockPortForPeers } from "../../../kit/faults/network";
+import { freezeInCgroup } from "../../../kit/faults/cgroupFreezer";
 import { LOOPBACK_PORTS, type LoopbackCluster } from "../../../kit/process/cluster";
-import { waitUntilStopped } from "../../../kit/process/freeze";
-import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../namespaces";
+import { waitUntilStopped } from "../../../kit/faults/freeze";
+import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../../kit/faults/namespaces";
 import {
   connectReader,
   cutAllMembersFor,
@@ -19,7 +19,7 @@ import {
   waitForRoles,
   waitForSuccessor,
   type ClusterRoles,
-} from "../../stalls";
+} from "../../../kit/faults/stalls";
 
 const startCluster = async (): Promise<LoopbackCluster> => startWritableCluster(await createMemberNetworks());
 

@@ -13,7 +13,7 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 let writer: UniqueIdWriter | undefined;

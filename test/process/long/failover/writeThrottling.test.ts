@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable, UniqueIdWriter } from "../../writers";
+import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 const USER_DELAY_US = 7;
 const THROTTLED_DELAY_US = 20_000;

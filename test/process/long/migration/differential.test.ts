@@ -18,12 +18,12 @@ import { parseSiteResponse } from "../../../../lib/agentClient/parseResponses";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { getMysqlErrno } from "../../../../workloads/migration/server";
 import { COMPARED_VARIABLES } from "../../../../workloads/migration/variables";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import {
   startBackupJobProcess,
   writeMysqldWrapperScript,
   type BackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import {
   LOOPBACK_PORTS,
   LoopbackCluster,
@@ -40,7 +40,7 @@ import {
   EXEMPT_VARIABLES,
   REPORTED_COLUMNS,
   SEPARATELY_COMPARED_VARIABLES,
-} from "../../behaviourCoverage";
+} from "../../../kit/migration/behaviourCoverage";
 import {
   BEHAVIOUR_PROBES,
   buildBehaviourFixture,
@@ -50,8 +50,8 @@ import {
   listFixtureAccounts,
   listFixtureLogins,
   type BehaviourProbe,
-} from "../../behaviourFixture";
-import { ExternalTestServer } from "../../externalServer";
+} from "../../../kit/migration/behaviourFixture";
+import { ExternalTestServer } from "../../../kit/migration/externalServer";
 
 const PORTS = { source: 29_811, link: 29_812 };
 const LIMIT_MS = 400_000;

@@ -13,11 +13,11 @@ import {
   readContentsWithChecksums,
   readDatabaseContents,
   type DatabaseContents,
-} from "../../../dumps/contents";
-import { MYDUMPER_RECORDING_NAME, RECORDED_DUMPS_DIRECTORY } from "../../../dumps/shop";
-import { runDocumentedDumpCommands } from "../../../dumps/terminal";
+} from "../../../kit/dumps/contents";
+import { MYDUMPER_RECORDING_NAME, RECORDED_DUMPS_DIRECTORY } from "../../../kit/dumps/shop";
+import { runDocumentedDumpCommands } from "../../../kit/dumps/terminal";
 import { readDocCommands } from "../../../samples/docCommands";
-import { readStableChecksums } from "../../checksums";
+import { readStableChecksums } from "../../../kit/process/checksums";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,

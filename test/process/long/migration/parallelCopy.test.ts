@@ -5,21 +5,21 @@ import { join } from "node:path";
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { GtidSet } from "../../../../api/mysql/gtid";
-import { SQL_LOADER_ACCOUNT } from "../../../../workloads/backup/dump/createDatadir";
-import { loadDumpInParallel } from "../../../../workloads/backup/dump/parallelLoad";
+import { SQL_LOADER_ACCOUNT } from "../../../../workloads/dump/createDatadir";
+import { loadDumpInParallel } from "../../../../workloads/dump/parallelLoad";
 import {
   copyTablesFromSnapshot,
   type ParallelCopyOptions,
 } from "../../../../workloads/migration/parallelCopy";
 import { readExternalSchema } from "../../../../workloads/migration/schema";
 import { ExternalServerSession } from "../../../../workloads/migration/server";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
-import { buildExtremeValueStatements } from "../../../dumps/extremeValues";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
+import { buildExtremeValueStatements } from "../../../kit/dumps/extremeValues";
 import { createSeededRandom } from "../../../kit/random";
 import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
 import { waitUntil } from "../../../kit/waits";
-import { CREATE_ALL_TYPE_TABLES } from "../../columnTypeFixture";
-import { ExternalTestServer } from "../../externalServer";
+import { CREATE_ALL_TYPE_TABLES } from "../../../kit/migration/columnTypeFixture";
+import { ExternalTestServer } from "../../../kit/migration/externalServer";
 
 const PORTS = { source: 29_621, target: 29_622 };
 const directory = mkdtempSync(join(tmpdir(), "parallel-"));

@@ -12,18 +12,18 @@ import { parseMigrationReportLine } from "../../../../api/wire/migrationReport";
 import type { WriterRoleRequest } from "../../../../api/wire/site";
 import { parseSiteResponse } from "../../../../lib/agentClient/parseResponses";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import {
   listLeftoverFiles,
   startBackupJobProcess,
   writeMysqldWrapperScript,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { startReplicationLinkProcess } from "../../../kit/process/siteLink";
 import { waitUntil } from "../../../kit/waits";
-import { ExternalTestServer } from "../../externalServer";
+import { ExternalTestServer } from "../../../kit/migration/externalServer";
 import {
   expectLegacySourceReport,
   extractSourceFixes,
@@ -32,7 +32,7 @@ import {
   LegacySourceWriters,
   expectLegacyApplicationWorks,
   startLegacySource,
-} from "../../legacySource";
+} from "../../../kit/migration/legacySource";
 
 const PORT = 29_655;
 const LINK_PORT = 29_656;

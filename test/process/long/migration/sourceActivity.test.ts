@@ -18,14 +18,14 @@ import { ExternalBinlogFeed } from "../../../../workloads/link/externalFeed";
 import { BinlogSender } from "../../../../workloads/link/sender";
 import { buildAnchorGtidSet } from "../../../../workloads/migration/positions";
 import { ExternalServerSession } from "../../../../workloads/migration/server";
-import type { BackupJobProcess } from "../../../kit/process/backupJob";
+import type { BackupJobProcess } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { startReplicationLinkProcess } from "../../../kit/process/siteLink";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { ExternalTestServer } from "../../externalServer";
+import { ExternalTestServer } from "../../../kit/migration/externalServer";
 
 const PORTS = { source: 29_732, link: 29_733 };
 const LIMIT_MS = 40_000;

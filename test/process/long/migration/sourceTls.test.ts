@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ExternalServerConfig } from "../../../../api/wire/externalServer";
 import { runHostCommand } from "../../../../scripts/lib/run";
 import { ExternalServerSession } from "../../../../workloads/migration/server";
-import { ExternalTestServer } from "../../externalServer";
+import { ExternalTestServer } from "../../../kit/migration/externalServer";
 
 const PORT = 29_731;
 const CREATE_ACCOUNT = "CREATE USER mover IDENTIFIED BY 'Mover-1'";

@@ -17,15 +17,15 @@ import {
   writeMysqldWrapperScript,
   startBackupJobProcess,
   type BackupJobExit,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, connectAsApplication } from "../../../kit/process/cluster";
 import { prepareMysqlPackage, TESTED_SERIES_FEATURES } from "../../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
-import { readDatabaseContents, type DatabaseContents } from "../../../dumps/contents";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
+import { readDatabaseContents, type DatabaseContents } from "../../../kit/dumps/contents";
 import { LAYOUT_NOTES, LAYOUT_TOOLS, readLayoutDump } from "../../../dumps/layouts";
-import { RECORDED_DUMPS_DIRECTORY } from "../../../dumps/shop";
+import { RECORDED_DUMPS_DIRECTORY } from "../../../kit/dumps/shop";
 
 let directory: string;
 let clients: InitJobConfig["clients"];

@@ -14,7 +14,7 @@ import {
   buildInstallationRuleGroups,
   type PrometheusRuleGroup,
 } from "../../../../capabilities/monitoring/rules/groups";
-import { issueCertificate } from "../../../../capabilities/core/cluster/certificates";
+import { issueCertificate } from "../../../../capabilities/core/cluster/secrets/certificates";
 import { startAlertmanager, type TestAlertmanager } from "../../../kit/monitoring/alertmanager";
 import { BackupMetricsHarness } from "../../../kit/monitoring/backupMetricsHarness";
 import { installMonitoringPackages } from "../../../kit/monitoring/packages";
@@ -29,9 +29,9 @@ import { writeCertificates } from "../../../kit/certificates";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { writeDirectlyToReplica } from "../../errantWrites";
-import { moveToPowerLossVolume } from "../../powerLossVolume";
-import { createWriterTable, UniqueIdWriter } from "../../writers";
+import { writeDirectlyToReplica } from "../../../kit/faults/errantWrites";
+import { moveToPowerLossVolume } from "../../../kit/faults/powerLossVolume";
+import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;

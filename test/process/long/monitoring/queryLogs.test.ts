@@ -5,13 +5,13 @@ import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { QueryLogLine } from "../../../../agent/logs/logLine";
-import { QueryLogWatcher } from "../../../../agent/logs/watch";
-import { silentLog } from "../../../../agent/log";
+import type { QueryLogLine } from "../../../../agent/diagnostics/logs/logLine";
+import { QueryLogWatcher } from "../../../../agent/diagnostics/logs/watch";
+import { silentLog } from "../../../../agent/runtime/log";
 import type { LogOutputSettings } from "../../../../api/wire/intent";
 import { waitUntil } from "../../../kit/waits";
-import { startFirstTerm } from "../../firstTerm";
-import { MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { startFirstTerm } from "../../../kit/lab/firstTerm";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 let a: LabMember;

@@ -1,8 +1,8 @@
 /** Tests the statement statistics that the agent collects from a real mysqld. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { StatementCostHistory } from "../../../../agent/statements/history";
-import { startFirstTerm } from "../../firstTerm";
-import { MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { StatementCostHistory } from "../../../../agent/diagnostics/statements/history";
+import { startFirstTerm } from "../../../kit/lab/firstTerm";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 let a: LabMember;

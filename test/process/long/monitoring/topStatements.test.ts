@@ -4,7 +4,7 @@ import type { TopStatementsReport } from "../../../../api/wire/statements";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable, UniqueIdWriter } from "../../writers";
+import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 test("the agents report the application's statements and none of their own", async () => {
   const cluster = await LoopbackCluster.start({

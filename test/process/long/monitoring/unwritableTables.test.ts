@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { expect, onTestFinished, test } from "vitest";
-import { getMysqlErrorNumber } from "../../../../agent/mysqld/session";
+import { getMysqlErrorNumber } from "../../../../agent/mysqld/connections/session";
 import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
 import { POD_ENV } from "../../../../api/wire/paths";
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/cluster";

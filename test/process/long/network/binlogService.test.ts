@@ -8,12 +8,12 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFailed, onTestFinished, 
 import { parseGtidSet } from "../../../../api/mysql/gtid";
 import { deriveLinkLogin } from "../../../../api/mysql/linkAccount";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
-import { encodeBinlogDumpGtidCommand } from "../../../../workloads/backup/archiver/encode";
-import { getConnectionSocket } from "../../../../workloads/backup/archiver/source";
+import { encodeBinlogDumpGtidCommand } from "../../../../workloads/binlog/encode";
+import { getConnectionSocket } from "../../../../workloads/binlog/source";
 import { MAX_PENDING_LOGINS } from "../../../../workloads/binlogGateway/gateway";
 import { framePackets } from "../../../../workloads/link/packets";
-import { ConsumerHost } from "../../../cdc/consumers";
-import { runCdcScenario, type CdcFailover } from "../../../cdc/scenario";
+import { ConsumerHost } from "../../../kit/cdc/consumers";
+import { runCdcScenario, type CdcFailover } from "../../../kit/cdc/scenario";
 import { BINLOG_PASSWORD, BinlogClient } from "../../../kit/clients/binlogClient";
 import { probeLoginTransports } from "../../../kit/clients/transports";
 import { startBinlogGateway, type LoopbackBinlogGateway } from "../../../kit/process/binlogGateway";
@@ -25,7 +25,7 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { freezeProcess } from "../../../kit/process/freeze";
+import { freezeProcess } from "../../../kit/faults/freeze";
 
 const CLIENT_ADDRESS = "127.0.173.200";
 const IDENTIFIED = `IDENTIFIED BY '${BINLOG_PASSWORD}'`;

@@ -14,16 +14,16 @@ import { HAPROXY_PACKAGES } from "../../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../../kit/proxy/processes";
 import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
-import { connectToEndpoint } from "../../proxyBackend";
-import { listProxyPortNames } from "../../proxyClients";
-import { ReconnectingWriters, type ClientEndpoint } from "../../reconnectingWriters";
+import { connectToEndpoint } from "../../../kit/proxy/backend";
+import { listProxyPortNames } from "../../../kit/proxy/clients";
+import { ReconnectingWriters, type ClientEndpoint } from "../../../kit/clients/reconnectingWriters";
 import {
   expectProxyClientsFailOver,
   waitForNextPrimary,
   waitForWritableCluster,
   PROXY_TEST_TIMEOUT_MS,
   startProxyTestCluster,
-} from "../../proxyScenarios";
+} from "../../../kit/proxy/scenarios";
 
 const ROUNDS = Number(process.env["ROUNDS"] ?? 5);
 

@@ -12,7 +12,7 @@ import {
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { createWriterTable } from "../../writers";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 const MAX_CONNECTIONS = 20;
 let cluster: LoopbackCluster;

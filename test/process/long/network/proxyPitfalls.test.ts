@@ -31,14 +31,14 @@ import {
   type LoopbackProxyPod,
 } from "../../../kit/proxy/processes";
 import { waitUntil } from "../../../kit/waits";
-import { connectToEndpoint, identifyConnectedMember } from "../../proxyBackend";
-import { queryBackendIdentity, connectToProxyPort } from "../../proxyClients";
+import { connectToEndpoint, identifyConnectedMember } from "../../../kit/proxy/backend";
+import { queryBackendIdentity, connectToProxyPort } from "../../../kit/proxy/clients";
 import {
   waitForWritableCluster,
   waitForReplicaRouting,
   PROXY_TEST_TIMEOUT_MS,
   startProxyTestCluster,
-} from "../../proxyScenarios";
+} from "../../../kit/proxy/scenarios";
 
 const NET = 65;
 const WRITE = "INSERT INTO knocks VALUES ()";

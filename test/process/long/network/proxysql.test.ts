@@ -24,16 +24,16 @@ import {
   type ProxysqlPod,
 } from "../../../kit/proxy/proxysql";
 import { waitUntil } from "../../../kit/waits";
-import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from "../../proxyBackend";
-import { listProxyPortNames } from "../../proxyClients";
-import { ReconnectingWriters, type ClientEndpoint } from "../../reconnectingWriters";
+import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from "../../../kit/proxy/backend";
+import { listProxyPortNames } from "../../../kit/proxy/clients";
+import { ReconnectingWriters, type ClientEndpoint } from "../../../kit/clients/reconnectingWriters";
 import {
   expectProxyClientsFailOver,
   waitForNextPrimary,
   waitForWritableCluster,
   PROXY_TEST_TIMEOUT_MS,
   startProxyTestCluster,
-} from "../../proxyScenarios";
+} from "../../../kit/proxy/scenarios";
 
 const ROUNDS = Number(process.env["ROUNDS"] ?? 3);
 const APP: ProxyAccount = {

@@ -37,7 +37,7 @@ import {
 } from "../../../kit/proxy/proxysql";
 import { runHostCommand } from "../../../../scripts/lib/run";
 import { waitUntil } from "../../../kit/waits";
-import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../proxyScenarios";
+import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../../kit/proxy/scenarios";
 
 const NET = 161;
 const WAIT_MS = 15_000;

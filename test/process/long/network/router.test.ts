@@ -20,9 +20,9 @@ import {
 import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../../kit/proxy/processes";
 import { waitUntil } from "../../../kit/waits";
-import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from "../../proxyBackend";
-import { connectToProxyPort, listProxyPortNames } from "../../proxyClients";
-import { ReconnectingWriters, type ClientEndpoint } from "../../reconnectingWriters";
+import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from "../../../kit/proxy/backend";
+import { connectToProxyPort, listProxyPortNames } from "../../../kit/proxy/clients";
+import { ReconnectingWriters, type ClientEndpoint } from "../../../kit/clients/reconnectingWriters";
 import {
   expectProxyClientsFailOver,
   waitForNextPrimary,
@@ -30,7 +30,7 @@ import {
   waitForReplicaRouting,
   PROXY_TEST_TIMEOUT_MS,
   startProxyTestCluster,
-} from "../../proxyScenarios";
+} from "../../../kit/proxy/scenarios";
 
 const ROUNDS = Number(process.env["ROUNDS"] ?? 3);
 

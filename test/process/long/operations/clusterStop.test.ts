@@ -6,7 +6,7 @@ import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 let writers: UniqueIdWriter[];

@@ -12,7 +12,7 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable, UniqueIdWriter } from "../../writers";
+import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 const LIMIT_MS = 120_000;
 const TYPES = `n BIGINT, f FLOAT, d DOUBLE, m DECIMAL(20, 5), t TEXT, j JSON, b BLOB, e ENUM('x', 'y'), at TIMESTAMP(3) NULL,

@@ -3,7 +3,7 @@
  * Flux's with the CEL engine of an API server. The statuses are samples; test/e2e/long/core/gitOps.test.ts uses real ones.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { getErrorMessage } from "../../../../lib/errorMessage";
+import { getErrorMessage } from "../../../../utils/errorMessage";
 import type { HttpKubeClient } from "../../../../lib/kube/client";
 import type { KubeObject } from "../../../../lib/kube/objects";
 import {

@@ -3,7 +3,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  checkDataIntegrity,
+  UniqueIdWriter,
+} from "../../../kit/clients/loopbackWriters";
 
 const LIMIT_MS = 120_000;
 const FENCE = { by: "alice", since: "2026-11-21T12:00:00Z" };

@@ -1,8 +1,8 @@
 /** With `spec.readOnly`, clients including root can only read, while the agents' writes still replicate. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../../kit/waits";
-import { startFirstTerm } from "../../firstTerm";
-import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { startFirstTerm } from "../../../kit/lab/firstTerm";
+import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 let a: LabMember;

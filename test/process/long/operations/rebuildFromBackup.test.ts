@@ -9,11 +9,16 @@ import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  checkDataIntegrity,
+  UniqueIdWriter,
+} from "../../../kit/clients/loopbackWriters";
 
 const ACCOUNTS =
   "SELECT user, host, plugin, HEX(authentication_string) password, account_locked FROM mysql.user ORDER BY 1, 2";

@@ -12,14 +12,14 @@ import {
   TOOLBOX_SETUP_SCRIPT,
 } from "../../../../cli/plugin/toolbox/setup";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
-import { resolveMysqlClientCommands } from "../../../dumps/clients";
+import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { DEBIAN_LIBRARY_DIRECTORY, DebianPackageSet } from "../../../kit/debian";
 import { LoopbackAccountsController } from "../../../kit/process/accountsController";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { connectAsApplication } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable } from "../../writers";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 const TOOLKIT = new DebianPackageSet("percona-toolkit", ["percona-toolkit"]);
 const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/schema-changes.md"), "utf8");

@@ -6,17 +6,17 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Connection } from "mysql2/promise";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { buildDumpThreadsByUuidQuery } from "../../../../agent/mysqld/sql";
-import type { RaftEvent } from "../../../../agent/raft/types";
+import type { RaftEvent } from "../../../../agent/raft/core/types";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
   MysqldLab,
   LAB_SECRETS,
   type LabMember,
-} from "../../mysqldLab";
+} from "../../../kit/lab/mysqldLab";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { waitForBuiltInAccounts } from "../../firstTerm";
-import { TruncatingRelay } from "../../truncatingRelay";
+import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
+import { TruncatingRelay } from "../../../kit/faults/truncatingRelay";
 
 type Observed = Extract<RaftEvent, { type: "observed" }>;
 

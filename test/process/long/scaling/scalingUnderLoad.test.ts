@@ -4,7 +4,7 @@ import { parseGtidSet } from "../../../../api/mysql/gtid";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 let writers: UniqueIdWriter[];

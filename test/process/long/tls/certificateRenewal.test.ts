@@ -2,11 +2,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { MysqldAction } from "../../../../agent/raft/types";
-import { renewLoopbackCertificate, readPresentedCommonName } from "../../certificates";
-import { MysqldLab, type LabMember } from "../../mysqldLab";
+import type { MysqldAction } from "../../../../agent/raft/core/types";
+import { renewLoopbackCertificate, readPresentedCommonName } from "../../../kit/lab/certificates";
+import { MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { startFirstTerm } from "../../firstTerm";
+import { startFirstTerm } from "../../../kit/lab/firstTerm";
 
 let lab: MysqldLab;
 let files: string;

@@ -12,10 +12,15 @@ import { createTestCa, writeCertificates, type TestCertificateAuthority } from "
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { renewLoopbackCertificate, readPresentedCommonName } from "../../certificates";
-import { startFirstTerm } from "../../firstTerm";
-import { MysqldLab } from "../../mysqldLab";
-import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import { renewLoopbackCertificate, readPresentedCommonName } from "../../../kit/lab/certificates";
+import { startFirstTerm } from "../../../kit/lab/firstTerm";
+import { MysqldLab } from "../../../kit/lab/mysqldLab";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  checkDataIntegrity,
+  UniqueIdWriter,
+} from "../../../kit/clients/loopbackWriters";
 
 /** Members restart slowly on a busy machine. */
 const TIMEOUT_MS = 180_000;

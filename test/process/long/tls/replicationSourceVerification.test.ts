@@ -7,8 +7,8 @@ import {
   getReplicationAccount,
   buildStartReceiverSql,
 } from "../../../../agent/mysqld/sql";
-import { createLoopbackCertificates } from "../../certificates";
-import { MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { createLoopbackCertificates } from "../../../kit/lab/certificates";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
 
 let lab: MysqldLab;

@@ -11,16 +11,16 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createWebhookCertificate } from "../../../../capabilities/core/installation/renewal";
+import { createWebhookCertificate } from "../../../../capabilities/core/startup/renewal";
 import {
   addKeyIdentifiersToCa,
   issueCertificate,
   createCertificateAuthority,
   type CertificateKeyPair,
   type LeafCertificateRequest,
-} from "../../../../capabilities/core/cluster/certificates";
+} from "../../../../capabilities/core/cluster/secrets/certificates";
 import { createLegacyCa, issueLegacyCertificate } from "../../../samples/legacyCertificates";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../mysqldLab";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
 
 const DAY_MS = 86_400_000;

@@ -15,7 +15,7 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type ProxyPodOptions } from "../../../kit/proxy/processes";
 import { waitUntil } from "../../../kit/waits";
-import { waitForWritableCluster, PROXY_TEST_TIMEOUT_MS } from "../../proxyScenarios";
+import { waitForWritableCluster, PROXY_TEST_TIMEOUT_MS } from "../../../kit/proxy/scenarios";
 
 const NET = 163;
 const ACCESS_DENIED = 1045;

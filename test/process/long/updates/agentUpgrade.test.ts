@@ -10,7 +10,12 @@ import type { AgentUpdateResponse } from "../../../../api/wire/agentUpdate";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../writers";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  checkDataIntegrity,
+  UniqueIdWriter,
+} from "../../../kit/clients/loopbackWriters";
 
 let cluster: LoopbackCluster;
 let bundle: string;

@@ -3,7 +3,7 @@
  * replica's mysqld.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connectToMysqld } from "../../../../agent/mysqld/connect";
+import { connectToMysqld } from "../../../../agent/mysqld/connections/connect";
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
@@ -12,7 +12,7 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable } from "../../writers";
+import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
 /** Puts mysqld into the state that the earlier release left it in. */
 const RESET_TO_LEGACY_STATE = [

@@ -4,10 +4,10 @@
  */
 import { expect } from "vitest";
 import type { LoopbackCluster } from "../../../kit/process/cluster";
-import { isProcessStopped } from "../../../kit/process/freeze";
+import { isProcessStopped } from "../../../kit/faults/freeze";
 import { RELEASE_0_4_0, buildReleasedPrograms } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
-import { createMemberNetworks, testInNamespace } from "../../namespaces";
+import { createMemberNetworks, testInNamespace } from "../../../kit/faults/namespaces";
 import {
   SHORT_STALL_MS,
   connectReader,
@@ -20,7 +20,7 @@ import {
   switchOverTo,
   waitForSuccessor,
   type ClusterRoles,
-} from "../../stalls";
+} from "../../../kit/faults/stalls";
 
 /** The programs of a pod that come from the release. */
 const RELEASED_FILES = {

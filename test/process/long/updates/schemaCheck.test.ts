@@ -9,9 +9,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SchemaCheckJobConfig, SchemaCheckResult } from "../../../../api/wire/upgradeCheck";
 import { SCHEMA_CHECK_PRIVILEGES } from "../../../../capabilities/operations/schemaCheckJob";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
-import { startBackupJobProcess, writeMysqldWrapperScript } from "../../../kit/process/backupJob";
+import { startBackupJobProcess, writeMysqldWrapperScript } from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
-import { ExternalTestServer } from "../../externalServer";
+import { ExternalTestServer } from "../../../kit/migration/externalServer";
 
 const PORT = 29_585;
 const directory = mkdtempSync(join(tmpdir(), "schema-check-"));

@@ -10,12 +10,17 @@ import {
   prepareRestoreJobConfig,
   startBackupJobProcess,
   type BackupJobExit,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { prepareMysqlPackage, TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { NO_DATA_LOSS, createWriterTable, runFaultUnderWrites, checkDataIntegrity } from "../../writers";
+import {
+  NO_DATA_LOSS,
+  createWriterTable,
+  runFaultUnderWrites,
+  checkDataIntegrity,
+} from "../../../kit/clients/loopbackWriters";
 
 const [NEXT, SKIPPING] = ["8.4", "9.7"];
 const isEnabled = TESTED_MYSQL_SERIES === "8.0";

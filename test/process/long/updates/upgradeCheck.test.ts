@@ -6,11 +6,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { findUpgradeIncompatibilities } from "../../../../agent/mysqld/upgradeCheck";
+import { findUpgradeIncompatibilities } from "../../../../agent/mysqld/lifecycle/upgradeCheck";
 import { REGISTER_HASHING_COMPONENT } from "../../../../api/mysql/initialData";
 import { runMigrationPreflight } from "../../../../workloads/migration/preflight";
 import { ExternalServerSession } from "../../../../workloads/migration/server";
-import { ExternalTestServer } from "../../externalServer";
+import { ExternalTestServer } from "../../../kit/migration/externalServer";
 
 const PORT = 29_584;
 const directory = mkdtempSync(join(tmpdir(), "upgrade-check-"));

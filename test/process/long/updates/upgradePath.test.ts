@@ -13,19 +13,19 @@ import {
   COPIED_DATA_MYSQLD_OPTIONS,
   JobMysqld,
   buildJobMysqldConfig,
-} from "../../../../workloads/backup/physical/mysqld";
-import { ArchiverProcess } from "../../../kit/process/archiveJob";
+} from "../../../../workloads/job/mysqld";
+import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
   writeMysqldWrapperScript,
-} from "../../../kit/process/backupJob";
+} from "../../../kit/backup/backupJob";
 import { LOOPBACK_PORTS, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/cluster";
 import { prepareMysqlPackage, TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
 import { waitUntil } from "../../../kit/waits";
-import { UpgradeDriver } from "../../upgradeDriver";
-import { checkDataIntegrity, NO_DATA_LOSS, runFaultUnderWrites } from "../../writers";
+import { UpgradeDriver } from "../../../kit/process/upgradeDriver";
+import { checkDataIntegrity, NO_DATA_LOSS, runFaultUnderWrites } from "../../../kit/clients/loopbackWriters";
 
 let driver: UpgradeDriver;
 let archiver: ArchiverProcess;

@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
-import { UpgradeDriver } from "../../upgradeDriver";
+import { UpgradeDriver } from "../../../kit/process/upgradeDriver";
 
 let driver: UpgradeDriver;
 let world: UpgradeDriver["world"];

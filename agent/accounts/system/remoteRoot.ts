@@ -1,0 +1,145 @@
+/**
+ * With `spec.rootAccess: remote`, root logs in over the network through a separate TLS-only account,
+ * `root@'%'`. Users and dumps also create accounts of that name, so an attribute marks the one that Porpoise
+ * manages. No other is ever changed, dropped or disconnected.
+ */
+import { BlockList, isIP } from "node:net";
+import { escape } from "mysql2";
+import { matchesLikePattern } from "../../../api/mysql/like";
+import { IS_REMOTE_ROOT_SQL, REMOTE_ROOT_ATTRIBUTE } from "../../../api/mysql/initialData";
+import { SECRET_ACCOUNT_POLICIES } from "../../mysqld/credentials/accountPolicies";
+import type { MysqlCredentials } from "../../mysqld/options";
+import type { ProcesslistRow } from "../../mysqld/clients/processlist";
+import type { SqlRow } from "../../mysqld/connections/session";
+import { buildAdministratorGrantsSql, buildDualPasswordClauses } from "../../mysqld/sql";
+
+const HOST = "%";
+/** Declared accounts store their owner in the same attribute, but an owner always contains a slash. */
+const MARK = { porpoise: REMOTE_ROOT_ATTRIBUTE };
+
+export interface ExistingRootAccount {
+  readonly user: string;
+  readonly host: string;
+  readonly isOurs: boolean;
+  readonly isLocked: boolean;
+}
+
+/**
+ * Finds the accounts that `rootAccess` created under any name, and any account that has the desired name and
+ * host.
+ */
+export const buildFindRemoteRootsSql = (root: MysqlCredentials | undefined): string =>
+  `SELECT user user, host host, ${IS_REMOTE_ROOT_SQL} ours, account_locked locked FROM mysql.user WHERE ${IS_REMOTE_ROOT_SQL}${
+    root === undefined ? "" : ` OR (user = ${escape(root.username)} AND host = ${escape(HOST)})`
+  }`;
+
+export const parseRootAccountRows = (rows: readonly SqlRow[]): ExistingRootAccount[] =>
+  rows.map(({ user, host, ours, locked }) => ({
+    user: String(user),
+    host: String(host),
+    isOurs: Number(ours) === 1,
+    isLocked: locked === "Y",
+  }));
+
+export interface RemoteRootDecision {
+  /** Managed accounts that are no longer needed. */
+  readonly surplus: readonly ExistingRootAccount[];
+  /**
+   * The state of the desired name and host: unused, managed, managed but locked, or used by an unmanaged
+   * account.
+   */
+  readonly place: "free" | "ours" | "locked" | "taken";
+}
+
+/** @param root the desired account, or undefined if remote access is disabled */
+export function decideRemoteRoot(
+  root: MysqlCredentials | undefined,
+  found: readonly ExistingRootAccount[],
+): RemoteRootDecision {
+  const isWanted = ({ user, host }: ExistingRootAccount): boolean => user === root?.username && host === HOST;
+  const surplus = found.filter((one) => one.isOurs && !isWanted(one));
+  const existing = found.find(isWanted);
+  if (existing === undefined) return { surplus, place: "free" };
+  if (!existing.isOurs) return { surplus, place: "taken" };
+  return { surplus, place: existing.isLocked ? "locked" : "ours" };
+}
+
+export const getRemoteRootDigestName = ({ username }: MysqlCredentials): string => `remote:${username}`;
+/** Includes the digests of previous passwords (accountDigests.ts). */
+export const DELETE_REMOTE_ROOT_DIGESTS_SQL =
+  "DELETE FROM porpoise.account WHERE name LIKE 'remote:%' OR name LIKE 'before remote:%'";
+
+/** If the name was free, CREATE USER fails without changes should another account have taken it since. */
+export function buildRemoteRootStatements(
+  root: MysqlCredentials,
+  place: RemoteRootDecision["place"],
+): string[] {
+  const account = `${escape(root.username)}@${escape(HOST)}`;
+  const { first, second } = buildDualPasswordClauses(root.password);
+  const accountOptions = `REQUIRE SSL ${SECRET_ACCOUNT_POLICIES} ACCOUNT UNLOCK ATTRIBUTE ${escape(JSON.stringify(MARK))}`;
+  return [
+    `${place === "free" ? "CREATE" : "ALTER"} USER ${account} ${first} ${accountOptions}`,
+    `ALTER USER ${account} ${second}`,
+    ...buildAdministratorGrantsSql(account),
+  ];
+}
+
+/**
+ * Checks whether the account is the definer of a view, routine, trigger or event, which would fail without
+ * it.
+ */
+export function buildIsDefinerSql({ user, host }: ExistingRootAccount): string {
+  const definer = escape(`${user}@${host}`);
+  return ["views", "routines", "triggers", "events"]
+    .map((table) => `(SELECT 1 FROM information_schema.${table} WHERE definer = ${definer} LIMIT 1)`)
+    .join(" UNION ALL ");
+}
+
+/** A definer is locked instead of dropped, so that its objects keep working. */
+export const buildDropOrLockAccountSql = ({ user, host }: ExistingRootAccount, isDefiner: boolean): string =>
+  isDefiner
+    ? `ALTER USER ${escape(user)}@${escape(host)} ACCOUNT LOCK`
+    : `DROP USER IF EXISTS ${escape(user)}@${escape(host)}`;
+
+/** Selects the hosts of the other unlocked accounts with this user name. */
+export const buildSelectAccountHostsSql = (user: string): string =>
+  `SELECT host host FROM mysql.user WHERE user = ${escape(user)} AND account_locked = 'N' AND NOT (${IS_REMOTE_ROOT_SQL})`;
+
+/**
+ * Returns the network connections of `user` that only the removed account can have authenticated.
+ * @param hosts the hosts of the other accounts with that name
+ */
+export function findOrphanedRemoteSessions(
+  sessions: readonly ProcesslistRow[],
+  user: string,
+  hosts: readonly string[],
+): readonly ProcesslistRow[] {
+  return sessions.filter(
+    (one) =>
+      one.user === user && isIP(one.host) !== 0 && !hosts.some((host) => matchesAccountHost(host, one.host)),
+  );
+}
+
+/** Matches as mysqld does without name resolution: by address, by % and _ wildcards, or by netmask. */
+export function matchesAccountHost(host: string, address: string): boolean {
+  const [net = "", mask] = host.split("/");
+  if (mask !== undefined) return isInSubnet(net, mask, address);
+  return matchesLikePattern(host.toLowerCase(), address.toLowerCase());
+}
+
+/**
+ * `mask` is like 255.255.0.0 or 16. An invalid mask matches everything, so that it causes no disconnections.
+ */
+function isInSubnet(net: string, mask: string, address: string): boolean {
+  const bits = isIP(mask) === 4 ? countMaskBits(mask) : Number(mask);
+  const [family, own] = [isIP(net), isIP(address)];
+  if (family === 0 || !(bits >= 0 && bits <= (family === 6 ? 128 : 32))) return true;
+  if (family !== own) return false;
+  const list = new BlockList();
+  const type = family === 6 ? "ipv6" : "ipv4";
+  list.addSubnet(net, bits, type);
+  return list.check(address, type);
+}
+
+const countMaskBits = (mask: string): number =>
+  mask.split(".").reduce((sum, byte) => sum + Number(byte).toString(2).replaceAll("0", "").length, 0);

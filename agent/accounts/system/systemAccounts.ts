@@ -1,0 +1,430 @@
+/**
+ * Provisions the root and application accounts and the agents' passwords on the writable leader. The
+ * statements are replicated, and run only when a Secret's password differs from the last one applied, of
+ * which porpoise.account holds a salted digest. The same run creates everything else that each cluster needs,
+ * so that older clusters get it too.
+ */
+import { createHash } from "node:crypto";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
+import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
+import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
+import type { LeadershipEpoch } from "../../topology/member";
+import { assertReplicasCanAcknowledge, canReplicasAcknowledge } from "./acknowledged";
+import {
+  buildPolicyExemptionSql,
+  RESERVED_CONNECTION_PRIVILEGE,
+  buildGrantMissingPrivilegeSql,
+  formatAccountList,
+  buildNonExemptAccountsQuery,
+  buildMissingPrivilegeQuery,
+  PROTECTED_ACCOUNT_PRIVILEGE,
+} from "../../mysqld/credentials/accountPolicies";
+import {
+  buildReplicationPortGrantSql,
+  REPLICATION_PORT_PRIVILEGE,
+  hasDedicatedReplicationPort,
+} from "../../mysqld/connections/replicationPort";
+import { hasForeignGrantTables } from "../../mysqld/credentials/foreignTables";
+import {
+  DELETE_STALE_ACCOUNT_DIGESTS_SQL,
+  buildFindForeignRootSql,
+  buildFindOrphanedGrantsSql,
+} from "./foreignAccounts";
+import {
+  ANY_SCRYPT_DIGEST_QUERY,
+  buildWriteAccountDigestSql,
+  SHA256_DIGESTS_QUERY,
+  buildAccountDigestsQuery,
+  buildScryptUpgradeSql,
+  compareAccountDigests,
+  type ProvisionedAccountOrProcedure,
+} from "../../mysqld/credentials/accountDigests";
+import { syncSecretToMysqld } from "../../mysqld/credentials/secretSync";
+import type { MysqlCredentials, AccountSecrets } from "../../mysqld/options";
+import { buildKillProcedures } from "./killProcedures";
+import { buildLinkAccountStatements, READ_ACTIVE_LINK_ACCOUNT } from "./linkAccount";
+import { watchForShadowingAccounts } from "./shadowingAccounts";
+import { reconcileRootAccess } from "./rootAccess";
+import {
+  mayKeepReservedName,
+  buildReservedNameExistsQuery,
+  findReservedNamesInSecrets,
+  omitSecretsWithReservedNames,
+  type ReservedNameInSecret,
+} from "../../mysqld/credentials/secretNames";
+import type { MysqldServer } from "../../mysqld/server";
+import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../mysqld/connections/session";
+import {
+  buildAddPasswordSql,
+  buildAppAccountSql,
+  listAgentAccounts,
+  getReplicationAccount,
+  buildPasswordHashesQuery,
+  buildRootAccountSql,
+  listRootAndAppAccounts,
+  buildSetPasswordSql,
+  listAgentUsernames,
+} from "../../mysqld/sql";
+import { SELECT_ANY_TIME_ZONE, buildTimeZoneStatements } from "../../../api/mysql/timeZones";
+
+interface SystemItem extends ProvisionedAccountOrProcedure {
+  readonly kind?: "procedure";
+  readonly login?: MysqlCredentials;
+  /** True if the account is missing or locked in MySQL, regardless of its digest. */
+  readonly isInactive?: boolean;
+  /** Lazy, because hashing a password takes 10 ms. */
+  statements(): readonly string[];
+}
+
+/** Long because a backup may block account management statements. */
+const QUERY_TIMEOUT_MS = 30_000;
+
+/**
+ * Keeps the accounts in line with the Secrets while this member is the leader. It never delays a failover:
+ * failures are logged and retried. `openTerm` returns the term in which this member is writable, if it is.
+ * Returns a function that checks immediately.
+ */
+export function startSystemAccountSync(
+  server: MysqldServer,
+  openTerm: () => LeadershipEpoch | undefined,
+): () => Promise<void> {
+  const { secrets, rootHosts, log } = server.options;
+  let opened = { term: 0, at: 0 };
+  let runs = 0;
+  const mounted = {
+    async wanted() {
+      const term = openTerm();
+      if (term === undefined) return undefined;
+      if (term !== opened.term) opened = { term, at: performance.now() };
+      const accounts = listSystemAccounts(await secrets(), rootHosts).map(({ name, content }) => [
+        name,
+        content,
+      ]);
+      // An option may require other grants.
+      const wanted = JSON.stringify([accounts, await server.userConfig(), server.remoteRoot]);
+      return `${term} ${createHash("sha256").update(wanted).digest("hex")}`;
+    },
+    async apply() {
+      const mayHaveStaleSecret = performance.now() - opened.at < server.limits.mountsMs;
+      await provision(server, mayHaveStaleSecret).finally(() => {
+        runs += 1;
+        server.hasProvisioned = true;
+      });
+    },
+    onError: (error: unknown) => log("failed to provision accounts", { error: getErrorMessage(error) }),
+  };
+  const digests = {
+    async wanted() {
+      const term = openTerm();
+      return term === undefined || runs === 0 ? undefined : `${term} ${runs}`;
+    },
+    apply: () => upgradeDigestsToScrypt(server),
+    onError(error: unknown) {
+      if (!(error instanceof OutdatedAgentsError))
+        log("failed to upgrade the account digests", { error: getErrorMessage(error) });
+    },
+  };
+  syncSecretToMysqld(digests, server.limits.filesMs);
+  watchForShadowingAccounts(server, openTerm);
+  return syncSecretToMysqld(mounted, server.limits.filesMs);
+}
+
+type ProvisioningStep = () => Promise<void>;
+
+/**
+ * Provisions everything that is missing or changed; a failing item does not delay the others.
+ * `mayHaveStaleSecret` means that the previous primary may have had a newer Secret.
+ * @throws an error that names the failed items.
+ */
+async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Promise<void> {
+  const session = server.session("provision");
+  const { options } = server;
+  const failures: string[] = [];
+  if (await hasForeignGrantTables(server, session))
+    throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
+  if (!(await canReplicasAcknowledge(server, session)))
+    await acceptNewReplicationPassword(server, session, (statement) => runUnlogged(server, statement));
+  const attempt = async (name: string, step: ProvisioningStep): Promise<void> => {
+    try {
+      await step();
+    } catch (error) {
+      // The error is not about this account: mysqld does not answer, or replicas do not acknowledge.
+      if (getMysqlErrorNumber(error) === undefined) throw error;
+      failures.push(`${name}: ${getErrorMessage(error)}`);
+    }
+  };
+  const read = (statement: string) => session.query(statement, QUERY_TIMEOUT_MS);
+  const change = async (statement: string) => {
+    await assertReplicasCanAcknowledge(server, session);
+    await read(statement);
+  };
+  const { secrets, reserved } = await withoutReservedNames(session, await options.secrets());
+  server.reservedNames = reserved;
+  failures.push(...reserved.map(({ secret, key, name }) => `${secret}: the ${key} ${name} is reserved`));
+  const { revokes } = await session.row("SELECT @@global.partial_revokes revokes", QUERY_TIMEOUT_MS);
+  const partialRevokes = Number(revokes) === 1;
+  await attempt("time zones", () => loadTimeZones(server, session));
+  await attempt("lost accounts", () => cleanUpForeignAccounts(server, session, secrets));
+  await attempt("account options", () => upgradeAccountOptions(server, session, secrets));
+  const isLinkActive = (await read(READ_ACTIVE_LINK_ACCOUNT)).length > 0;
+  const accounts = listSystemAccounts(secrets, options.rootHosts, { partialRevokes, isLinkActive });
+  await attempt("remote root access", async () => {
+    const remote = await reconcileRootAccess(server, secrets, { read, change });
+    accounts.push(...remote.accounts);
+    failures.push(...remote.refused);
+  });
+  const slow = await canUseScrypt(server, session);
+  for (const wanted of [...listSystemProcedures(secrets), ...accounts]) {
+    const known = await compareAccountDigests(
+      await session.query(buildAccountDigestsQuery(wanted), QUERY_TIMEOUT_MS),
+      wanted,
+    );
+    if (known === "outdated" && mayHaveStaleSecret)
+      failures.push(
+        `${wanted.name}: this pod may have an older version of the Secret than the previous primary had`,
+      );
+    else if (known !== "made" || wanted.isInactive)
+      await attempt(wanted.name, () => provisionItem(server, session, { wanted, slow }));
+  }
+  if (failures.length > 0) throw new Error(failures.join("; "));
+}
+
+async function cleanUpForeignAccounts(
+  server: MysqldServer,
+  session: MysqlSession,
+  secrets: AccountSecrets,
+): Promise<void> {
+  const { root } = secrets;
+  const { accounts } = listRootAndAppAccounts(secrets, server.options.rootHosts);
+  const find = [
+    ...(root ? [buildFindForeignRootSql(root, listAgentUsernames(secrets))] : []),
+    buildFindOrphanedGrantsSql([...accounts, { username: LINK_USERNAME, host: "%" }]),
+  ];
+  const foreign = (await session.batch(find, QUERY_TIMEOUT_MS)).flat();
+  if (foreign.length > 0) {
+    await assertReplicasCanAcknowledge(server, session);
+    await session.query(`DROP USER IF EXISTS ${formatAccountList(foreign)}`, QUERY_TIMEOUT_MS);
+    server.options.log("dropped accounts that were imported from another server", { accounts: foreign });
+  }
+  await session.query(DELETE_STALE_ACCOUNT_DIGESTS_SQL, QUERY_TIMEOUT_MS);
+}
+
+/** Removes reserved names from the Secrets, so that no account or database is created with one. */
+async function withoutReservedNames(
+  session: MysqlSession,
+  secrets: AccountSecrets,
+): Promise<{ readonly secrets: AccountSecrets; readonly reserved: readonly ReservedNameInSecret[] }> {
+  const reserved: ReservedNameInSecret[] = [];
+  for (const one of findReservedNamesInSecrets(secrets))
+    if (
+      !mayKeepReservedName(
+        one,
+        secrets,
+        await session.query(buildReservedNameExistsQuery(one), QUERY_TIMEOUT_MS),
+      )
+    )
+      reserved.push(one);
+  return { secrets: omitSecretsWithReservedNames(secrets, reserved), reserved };
+}
+
+/** Newly initialised data already has the time zones (boot.ts). */
+async function loadTimeZones({ options }: MysqldServer, session: MysqlSession): Promise<void> {
+  if ((await session.query(SELECT_ANY_TIME_ZONE, QUERY_TIMEOUT_MS)).length > 0) return;
+  for (const statement of buildTimeZoneStatements()) await session.query(statement, QUERY_TIMEOUT_MS);
+  options.log("loaded the time zone tables");
+}
+
+/** Gives existing accounts the password policy exemptions and privileges that new accounts get. */
+async function upgradeAccountOptions(
+  server: MysqldServer,
+  session: MysqlSession,
+  secrets: AccountSecrets,
+): Promise<void> {
+  const { log, rootHosts } = server.options;
+  const alter = async (find: string, statement: (rows: readonly SqlRow[]) => string): Promise<void> => {
+    const rows = await session.query(find, QUERY_TIMEOUT_MS);
+    if (rows.length === 0) return;
+    await assertReplicasCanAcknowledge(server, session);
+    await session.query(statement(rows), QUERY_TIMEOUT_MS);
+    log("updated account options and privileges for this release", { accounts: rows });
+  };
+  const userAccounts = listRootAndAppAccounts(secrets, rootHosts);
+  for (const group of [listAgentAccounts(secrets), userAccounts])
+    if (group.accounts.length > 0)
+      await alter(buildNonExemptAccountsQuery(group), (rows) => buildPolicyExemptionSql(group, rows));
+  // New clusters also get this here, because the first boot must produce identical data in every release.
+  const { username } = getReplicationAccount(secrets);
+  await alter(buildMissingPrivilegeQuery(PROTECTED_ACCOUNT_PRIVILEGE, { username, host: "%" }), (rows) =>
+    buildGrantMissingPrivilegeSql(PROTECTED_ACCOUNT_PRIVILEGE, rows),
+  );
+  if (hasDedicatedReplicationPort(await server.userConfig()))
+    await alter(buildMissingPrivilegeQuery(REPLICATION_PORT_PRIVILEGE, { username, host: "%" }), () =>
+      buildReplicationPortGrantSql(getReplicationAccount(secrets)),
+    );
+  if (secrets.root !== undefined)
+    await alter(buildMissingPrivilegeQuery(RESERVED_CONNECTION_PRIVILEGE, secrets.root), (rows) =>
+      buildGrantMissingPrivilegeSql(RESERVED_CONNECTION_PRIVILEGE, rows),
+    );
+}
+
+async function provisionItem(
+  server: MysqldServer,
+  session: MysqlSession,
+  { wanted, slow }: { readonly wanted: SystemItem; readonly slow: boolean },
+): Promise<void> {
+  await assertReplicasCanAcknowledge(server, session);
+  await restorePreviousPassword(server, wanted);
+  const statements = await withoutKnownPassword(session, wanted);
+  for (const statement of [...statements, await buildWriteAccountDigestSql(wanted, { slow })])
+    await session.query(statement, QUERY_TIMEOUT_MS);
+  const { kind = "account", name } = wanted;
+  server.options.log(`provisioned the ${kind}`, { [kind]: name });
+}
+
+/**
+ * When the controller rotates a password, MySQL has it before the mounted Secret does (users/). Setting it
+ * again would invalidate the previous password too early.
+ */
+async function withoutKnownPassword(session: MysqlSession, wanted: SystemItem): Promise<readonly string[]> {
+  const statements = wanted.statements();
+  const { login } = wanted;
+  if (login === undefined) return statements;
+  const rows = await session.query(buildPasswordHashesQuery(login), QUERY_TIMEOUT_MS);
+  const isKnown =
+    rows.length > 0 && rows.every(({ hash }) => matchesPasswordHash(String(hash), login.password));
+  return isKnown ? statements.filter((statement) => !statement.startsWith("ALTER USER")) : statements;
+}
+
+function listSystemProcedures(secrets: AccountSecrets): SystemItem[] {
+  return buildKillProcedures(listAgentUsernames(secrets)).map(({ name, statements }) => ({
+    kind: "procedure",
+    name,
+    content: statements.join(";"),
+    statements: () => statements,
+  }));
+}
+
+export function listSystemAccounts(
+  secrets: AccountSecrets,
+  rootHosts: readonly string[],
+  { partialRevokes = false, isLinkActive = true } = {},
+): SystemItem[] {
+  const { root, app, system } = secrets;
+  const wanted: SystemItem[] = [];
+  if (root !== undefined)
+    wanted.push({
+      name: `root:${root.username}`,
+      login: root,
+      content: JSON.stringify([root.password, rootHosts]),
+      statements: () => buildRootAccountSql(root, rootHosts),
+    });
+  if (app !== undefined)
+    wanted.push({
+      name: `app:${app.username}`,
+      login: app,
+      content: JSON.stringify([
+        ...[app.password, app.database],
+        ...(partialRevokes && /[_%\\]/.test(app.database) ? ["literal"] : []),
+      ]),
+      statements: () => buildAppAccountSql(app, { partialRevokes }),
+    });
+  const link = deriveLinkLogin(getReplicationAccount(secrets).password);
+  wanted.push({
+    name: `system:${link.username}`,
+    content: link.password,
+    isInactive: !isLinkActive,
+    statements: () => buildLinkAccountStatements(link, isLinkActive),
+  });
+  // These exist from the first boot on, so no client waits for them.
+  wanted.push(
+    buildAgentAccountItem(getReplicationAccount(secrets), "%"),
+    buildAgentAccountItem(system, "localhost"),
+  );
+  return wanted;
+}
+
+const buildAgentAccountItem = (own: MysqlCredentials, host: string): SystemItem => ({
+  name: `system:${own.username}`,
+  content: own.password,
+  statements: () => [buildAddPasswordSql(own, host)],
+});
+
+// Members that started after the agents' passwords were rotated
+
+/**
+ * Adds the new replication password to this mysqld only. A recently started member knows only that password,
+ * and every commit may be waiting for its acknowledgement, including the commit that replicates the password.
+ * Does nothing if this is unnecessary or already done. `run` must not write to the binary log.
+ * @throws errors from `run`, except SQL errors, which are only logged.
+ */
+export async function acceptNewReplicationPassword(
+  server: MysqldServer,
+  session: MysqlSession,
+  run: (statement: string) => Promise<unknown>,
+): Promise<void> {
+  const own = getReplicationAccount(await server.options.secrets());
+  if (own.previousPassword === undefined || server.admitted === own.password) return;
+  const wanted = buildAgentAccountItem(own, "%");
+  if (
+    (await compareAccountDigests(
+      await session.query(buildAccountDigestsQuery(wanted), QUERY_TIMEOUT_MS),
+      wanted,
+    )) !== "missing"
+  )
+    return;
+  await runIgnoringSqlErrors(server, () => run(buildAddPasswordSql(own, "%")));
+  server.admitted = own.password;
+}
+
+/**
+ * An account has at most two passwords. Adding the new one a second time would discard the previous one,
+ * which some members still use.
+ */
+async function restorePreviousPassword(server: MysqldServer, { name, content }: SystemItem): Promise<void> {
+  const own = getReplicationAccount(await server.options.secrets());
+  if (
+    own.previousPassword === undefined ||
+    server.admitted !== content ||
+    name !== buildAgentAccountItem(own, "%").name
+  )
+    return;
+  const former = { ...own, password: own.previousPassword };
+  await runIgnoringSqlErrors(server, () => runUnlogged(server, buildSetPasswordSql(former, "%")));
+  server.admitted = undefined;
+}
+
+/**
+ * Uses a separate session, so that a failure partway cannot leave binary logging off for other statements.
+ */
+const runUnlogged = (server: MysqldServer, statement: string): Promise<unknown> =>
+  server.session("admission").batch(["SET SESSION sql_log_bin=0", statement], QUERY_TIMEOUT_MS);
+
+async function runIgnoringSqlErrors({ options }: MysqldServer, run: () => Promise<unknown>): Promise<void> {
+  try {
+    await run();
+  } catch (error) {
+    if (getMysqlErrorNumber(error) === undefined) throw error;
+    options.log("failed to set the replication password", { error: getErrorMessage(error) });
+  }
+}
+
+// Account digests (accountDigests.ts)
+
+/** A 0.1.0 agent that became the leader would not recognise scrypt digests. */
+class OutdatedAgentsError extends Error {}
+
+async function canUseScrypt({ options }: MysqldServer, session: MysqlSession): Promise<boolean> {
+  if ((await session.query(ANY_SCRYPT_DIGEST_QUERY, QUERY_TIMEOUT_MS)).length > 0) return true;
+  return (await options.othersReadScrypt?.()) ?? true;
+}
+
+/** @throws OutdatedAgentsError while older agents may be running, so that the caller retries. */
+async function upgradeDigestsToScrypt(server: MysqldServer): Promise<void> {
+  const session = server.session("provision");
+  const rows = await session.query(SHA256_DIGESTS_QUERY, QUERY_TIMEOUT_MS);
+  if (rows.length === 0) return;
+  if (!(await canUseScrypt(server, session))) throw new OutdatedAgentsError();
+  await session.query(await buildScryptUpgradeSql(rows), QUERY_TIMEOUT_MS);
+  server.options.log("upgraded the account digests", { accounts: rows.map(({ name }) => name) });
+}

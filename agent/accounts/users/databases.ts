@@ -1,0 +1,157 @@
+/**
+ * Plans the changes for declared databases. MySQL databases have no attributes, so their owners are recorded
+ * in a replicated table.
+ */
+import { escape } from "mysql2";
+import type { AccountHandover, DesiredDatabase } from "../../../api/wire/users";
+import { isReservedDatabase } from "../../../api/kinds/reservedNames";
+import { quoteIdentifier } from "../../../api/mysql/scopes";
+import type { SqlRow } from "../../mysqld/connections/session";
+import type { DeclaredStateChange } from "./change";
+import type { DeclaredResourcePlan } from "./decide";
+import { isOwnedBy } from "./ownership";
+
+/** The table is created when the first database is declared, so older clusters do not have it. */
+export const CREATE_DATABASE_OWNER_TABLE_SQL =
+  "CREATE TABLE IF NOT EXISTS porpoise.declared_database (name VARCHAR(64) COLLATE utf8mb4_bin NOT NULL PRIMARY KEY, owner VARCHAR(320) NOT NULL) ENGINE=InnoDB";
+
+export interface ExistingDatabase {
+  readonly charset: string;
+  readonly collation: string;
+  readonly readOnly: boolean;
+  /** True if new tables are encrypted by default. */
+  readonly encrypted: boolean;
+}
+
+export interface ExistingDatabases {
+  readonly databases: ReadonlyMap<string, ExistingDatabase>;
+  /** Owners by database name. */
+  readonly owners: ReadonlyMap<string, string>;
+}
+
+/** `names` must not be empty. */
+export function buildSelectDatabasesSql(names: readonly string[]): readonly string[] {
+  const all = names.map((name) => escape(name)).join(", ");
+  return [
+    `SELECT s.schema_name name, s.default_character_set_name charset, s.default_collation_name collation, s.default_encryption encryption, e.options options FROM information_schema.schemata s JOIN information_schema.schemata_extensions e USING (schema_name) WHERE s.schema_name IN (${all})`,
+    `SELECT name name, owner owner FROM porpoise.declared_database WHERE name IN (${all})`,
+  ];
+}
+
+/** Parses the results of `buildSelectDatabasesSql`. */
+export function parseDatabaseRows([
+  rows = [],
+  ownerRows = [],
+]: readonly (readonly SqlRow[])[]): ExistingDatabases {
+  return {
+    databases: new Map(
+      rows.map(({ name, charset, collation, encryption, options }) => [
+        String(name),
+        {
+          charset: String(charset),
+          collation: String(collation),
+          readOnly: /READ ONLY=1/.test(String(options)),
+          encrypted: encryption === "YES",
+        },
+      ]),
+    ),
+    owners: new Map(ownerRows.map(({ name, owner }) => [String(name), String(owner)])),
+  };
+}
+
+/** `owners` identifies all declared MySQLDatabases. */
+export function planDatabaseChanges(
+  desired: DesiredDatabase,
+  found: ExistingDatabases,
+  owners: ReadonlySet<string>,
+  handover?: AccountHandover,
+): DeclaredResourcePlan {
+  const { owner, name, present, adopt } = desired;
+  const decision = { owner, isAbsent: !present };
+  if (isReservedDatabase(name))
+    return { ...decision, changes: [], why: `The database name ${name} is reserved. Choose another name.` };
+  const database = found.databases.get(name);
+  const recordedOwner = found.owners.get(name);
+  const hasOtherOwner = recordedOwner !== undefined && recordedOwner !== owner && owners.has(recordedOwner);
+  const isOwn = isOwnedBy(recordedOwner, desired, handover) || (adopt && !hasOtherOwner);
+  if (database !== undefined && !isOwn) {
+    const why = hasOtherOwner
+      ? `Database ${name} belongs to MySQLDatabase ${recordedOwner}.`
+      : `Database ${name} already exists in MySQL and was not created by this MySQLDatabase. Set spec.adopt: true to adopt it.`;
+    return { ...decision, changes: [], why };
+  }
+  if (!present)
+    return {
+      ...decision,
+      changes: planRemoval(name, { isThere: database !== undefined, isNoted: recordedOwner === owner }),
+    };
+  // Record the owner first, so that a failure cannot leave a database without one.
+  const ownerChanges =
+    recordedOwner === owner
+      ? []
+      : [{ sql: buildRecordOwnerSql(name, owner), what: `database ${name} adopted` }];
+  return {
+    ...decision,
+    changes: [...ownerChanges, ...(database ? planUpdate(desired, database) : planCreation(desired))],
+  };
+}
+
+const buildRecordOwnerSql = (name: string, owner: string): string =>
+  `REPLACE INTO porpoise.declared_database (name, owner) VALUES (${escape(name)}, ${escape(owner)})`;
+
+function planRemoval(
+  name: string,
+  { isThere, isNoted }: { readonly isThere: boolean; readonly isNoted: boolean },
+): DeclaredStateChange[] {
+  const forget = `DELETE FROM porpoise.declared_database WHERE name = ${escape(name)}`;
+  return [
+    // A read-only database cannot be dropped.
+    ...(isThere
+      ? [`ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = 0`, `DROP DATABASE ${quoteIdentifier(name)}`]
+      : []),
+    ...(isThere || isNoted ? [forget] : []),
+  ].map((sql) => ({ sql, what: `database ${name} dropped` }));
+}
+
+const ENCRYPTED = "ENCRYPTION 'Y'";
+
+function planCreation(desired: DesiredDatabase): DeclaredStateChange[] {
+  const { name, charset, collation, readOnly, encrypted = false } = desired;
+  const more = [
+    ...(charset === undefined ? [] : [`CHARACTER SET ${escape(charset)}`]),
+    ...(collation === undefined ? [] : [`COLLATE ${escape(collation)}`]),
+    ...(encrypted ? [ENCRYPTED] : []),
+  ];
+  const make = {
+    sql: [`CREATE DATABASE ${quoteIdentifier(name)}`, ...more].join(" "),
+    what: `database ${name} created`,
+  };
+  return [make, ...(readOnly ? [setReadOnly(name, true)] : [])];
+}
+
+/** A read-only database must be made writable before any other change. */
+function planUpdate(desired: DesiredDatabase, found: ExistingDatabase): DeclaredStateChange[] {
+  const { name, charset, collation, readOnly, encrypted = false } = desired;
+  const isOther = (desired: string | undefined, is: string): boolean =>
+    desired !== undefined && normaliseCharsetName(desired) !== is;
+  const defaults = [
+    ...(isOther(charset, found.charset) ? [`CHARACTER SET ${escape(charset)}`] : []),
+    ...(isOther(collation, found.collation) ? [`COLLATE ${escape(collation)}`] : []),
+    ...(encrypted && !found.encrypted ? [ENCRYPTED] : []),
+  ];
+  if (defaults.length === 0) return readOnly === found.readOnly ? [] : [setReadOnly(name, readOnly)];
+  const what = `defaults of database ${name} set`;
+  return [
+    ...(found.readOnly ? [setReadOnly(name, false)] : []),
+    { sql: `ALTER DATABASE ${quoteIdentifier(name)} ${defaults.join(" ")}`, what },
+    ...(readOnly ? [setReadOnly(name, true)] : []),
+  ];
+}
+
+/** MySQL reports the alias utf8 as utf8mb3. */
+const normaliseCharsetName = (name: string): string => name.replace(/^utf8(?=_|$)/, "utf8mb3");
+
+const setReadOnly = (name: string, on: boolean): DeclaredStateChange => ({
+  sql: `ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = ${Number(on)}`,
+  what: `database ${name} made ${on ? "read-only" : "writable"}`,
+});

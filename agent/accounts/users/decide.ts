@@ -1,0 +1,149 @@
+/** Plans the changes for one declared user. */
+import type { AccountHandover, DesiredLogin, DesiredUser } from "../../../api/wire/users";
+import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
+import type { MysqlCredentials } from "../../mysqld/options";
+import type { DeclaredStateChange } from "./change";
+import { planAccountUpdate, planAccountCreation, planPasswordChanges } from "./changes";
+import { quoteAccountName, type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
+import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
+import { isOwnedBy } from "./ownership";
+
+/** The plan for one resource. If it has neither `changes` nor `why`, MySQL already matches the resource. */
+export interface DeclaredResourcePlan {
+  readonly owner: string;
+  /** The statements to run, in order. */
+  readonly changes: readonly DeclaredStateChange[];
+  /** A message about anything that cannot be applied. */
+  readonly why?: string;
+  /** True if the account or database should not exist. */
+  readonly isAbsent: boolean;
+  readonly hosts?: readonly string[];
+  /** For a user: true if all its accounts exist with the desired passwords. */
+  readonly hasPasswords?: boolean;
+}
+
+export interface UserPlanContext extends DesiredAccountContext {
+  readonly accounts: ReadonlyMap<string, ExistingMysqlAccount>;
+  /** All declared MySQLUsers. An account that belongs to one of them cannot be adopted by another. */
+  readonly owners: ReadonlySet<string>;
+  readonly handover?: AccountHandover;
+  /** Returns a message if the name is reserved. */
+  readonly reserved: (name: string) => string | undefined;
+}
+
+export function planUserChanges(user: DesiredUser, context: UserPlanContext): DeclaredResourcePlan {
+  const { owner, name } = user;
+  const reserved = [name, ...user.roles].flatMap((one) => context.reserved(one) ?? []);
+  if (reserved.length > 0)
+    return { owner, changes: [], why: reserved[0], isAbsent: !user.present, hosts: [] };
+  const own = [...context.accounts.values()].filter(
+    (one) => one.user === name && isOwnedBy(one.owner, user, context.handover),
+  );
+  return user.present ? planPresentUser(user, own, context) : planAbsentUser(user, own, context);
+}
+
+function planPresentUser(
+  user: DesiredUser,
+  own: readonly ExistingMysqlAccount[],
+  context: UserPlanContext,
+): DeclaredResourcePlan {
+  const { owner } = user;
+  const desired = buildDesiredAccounts(user, context);
+  const each = desired.map((account) => planAccount(account, user, context));
+  const why = each.flatMap((one) => one.why ?? []);
+  return {
+    owner,
+    changes: [
+      ...each.flatMap((one) => one.changes),
+      ...planDrops(findSurplusAccounts(own, normaliseAccountHosts(user))),
+    ],
+    ...(why.length > 0 && { why: why.join(" ") }),
+    isAbsent: false,
+    hosts: own.map(({ host }) => host),
+    hasPasswords: desired.every((one) => hasPasswords(one, context)),
+  };
+}
+
+function hasPasswords({ user, host, hashes }: MysqlAccountState, { accounts }: UserPlanContext): boolean {
+  const found = accounts.get(quoteAccountName(user, host))?.hashes ?? [];
+  return found.length === hashes.length && found.every((hash, at) => hash === hashes[at]);
+}
+
+function planAccount(
+  desired: MysqlAccountState,
+  user: DesiredUser,
+  context: UserPlanContext,
+): Pick<DeclaredResourcePlan, "changes" | "why"> {
+  const { owner, adopt } = user;
+  const found = context.accounts.get(quoteAccountName(desired.user, desired.host));
+  if (found === undefined) return { changes: planAccountCreation(desired, owner) };
+  const foreign = findOwnershipConflict(found, user, context);
+  if (foreign === undefined || (adopt && foreign.isFree))
+    return { changes: planAccountUpdate(desired, found, owner) };
+  return { changes: [], why: foreign.text };
+}
+
+/** Plans only password changes. `account` comes from the Secret as it is mounted in this pod. */
+export function planSecretAccountPasswords(
+  { owner, name, hashes }: DesiredLogin,
+  accounts: UserPlanContext["accounts"],
+  account: MysqlCredentials | undefined,
+): DeclaredResourcePlan {
+  const found = account ? [...accounts.values()].filter(({ user }) => user === name) : [];
+  const changes = found.flatMap((one) =>
+    planPasswordChanges(quoteAccountName(name, one.host), hashes, one.hashes),
+  );
+  const isDone = found.length > 0 && changes.length === 0;
+  // If a user changed the Secret while the controller was unavailable, the controller's request is stale.
+  const isOld = !isDone && !hashes.some((hash) => account && matchesPasswordHash(hash, account.password));
+  return { owner, changes: isOld ? [] : changes, isAbsent: false, hasPasswords: isDone };
+}
+
+/** Drops only the resource's own accounts and, with `adopt`, those that have no other owner. */
+function planAbsentUser(
+  user: DesiredUser,
+  own: readonly ExistingMysqlAccount[],
+  context: UserPlanContext,
+): DeclaredResourcePlan {
+  const { owner, name, adopt } = user;
+  const others = normaliseAccountHosts(user).flatMap((host) => {
+    const found = context.accounts.get(quoteAccountName(name, host));
+    const foreign = found && findOwnershipConflict(found, user, context);
+    return foreign ? [{ found, foreign }] : [];
+  });
+  const adopted = others.filter(({ foreign }) => adopt && foreign.isFree).map(({ found }) => found);
+  const left = others.filter(({ found }) => !adopted.includes(found)).map(({ foreign }) => foreign.text);
+  const toDrop = [...own, ...adopted];
+  return {
+    owner,
+    changes: planDrops(toDrop),
+    ...(left.length > 0 && { why: left.join(" ") }),
+    isAbsent: true,
+    hosts: toDrop.map(({ host }) => host),
+  };
+}
+
+/** Returns undefined if the account belongs to `declared`. `isFree` means that it can be adopted. */
+function findOwnershipConflict(
+  { user, host, owner: other }: ExistingMysqlAccount,
+  declared: DesiredUser,
+  { owners, handover }: UserPlanContext,
+): { readonly isFree: boolean; readonly text: string } | undefined {
+  if (isOwnedBy(other, declared, handover)) return undefined;
+  const who = `${user}@${host}`;
+  if (other !== undefined && owners.has(other))
+    return { isFree: false, text: `Account ${who} belongs to MySQLUser ${other}.` };
+  const text = `Account ${who} already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.`;
+  return { isFree: true, text };
+}
+
+const findSurplusAccounts = (
+  own: readonly ExistingMysqlAccount[],
+  hosts: readonly string[],
+): ExistingMysqlAccount[] => own.filter(({ host }) => !hosts.includes(host));
+
+const planDrops = (accounts: readonly ExistingMysqlAccount[]): DeclaredStateChange[] =>
+  accounts.map(({ user, host }) => {
+    const who = quoteAccountName(user, host);
+    return { sql: `DROP USER IF EXISTS ${who}`, what: `${who} dropped`, dropped: user };
+  });

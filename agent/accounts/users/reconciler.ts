@@ -1,0 +1,230 @@
+/**
+ * Keeps mysqld's accounts and databases as the controller declares them, while this member is the leader. It
+ * compares them immediately and then periodically, so manual changes are reverted.
+ */
+import { escape } from "mysql2";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import type { AccountsInspection, AccountsInspectionRequest } from "../../../api/wire/accountsInspection";
+import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
+import type { DesiredAccounts } from "../../../api/wire/users";
+import type { LeadershipEpoch } from "../../topology/member";
+import { assertReplicasCanAcknowledge } from "../system/acknowledged";
+import { hasForeignGrantTables } from "../../mysqld/credentials/foreignTables";
+import type { MysqldServer } from "../../mysqld/server";
+import {
+  getMysqlErrorNumber,
+  killMysqlConnection,
+  type MysqlSession,
+} from "../../mysqld/connections/session";
+import type { DeclaredResourcePlan } from "./decide";
+import { detectAccountDrift, type AccountDrift } from "./detectDrift";
+import { inspectDeclaredAccounts } from "./inspect";
+import { createPasswordLengthEnforcer } from "./passwordLength";
+import { buildDeclaredResourceState, retainUnchangedResourceStates } from "./report";
+
+/** Long enough for a DROP DATABASE that waits for a transaction. */
+const QUERY_TIMEOUT_MS = 60_000;
+const KILL_TIMEOUT_MS = 10_000;
+/** Replicas need a moment to connect to a new primary. */
+const RETRY_MS = 2_000;
+/** A change that has no effect is attempted this many times before it is reported. */
+const MAX_PASSES = 3;
+
+/**
+ * The statements of this many resources are sent together, because a round trip costs as much as running
+ * them.
+ */
+const BATCH_SIZE = 10;
+/** Errors from repeating CREATE USER, DROP USER, CREATE DATABASE, DROP DATABASE or REVOKE. */
+const ALREADY_APPLIED_ERRORS: readonly number[] = [1396, 1007, 1008, 1141, 1147, 1403];
+
+type KeyedPlan = DeclaredResourcePlan & { readonly key: string };
+
+interface Declaration {
+  readonly wanted: DesiredAccounts;
+  readonly term: LeadershipEpoch;
+}
+
+export class DeclaredAccountsReconciler {
+  private held: Declaration | undefined;
+  private report: AccountsReport = { isComplete: false, users: [], databases: [] };
+  private running: Promise<void> | undefined;
+  /** The digest of each resource when it was last fully applied. Any later difference is a manual change. */
+  private readonly applied = new Map<string, string>();
+  private readonly enforcePasswordLength: ReturnType<typeof createPasswordLengthEnforcer>;
+  private readonly corrected = new Map<string, NonNullable<DeclaredObjectState["corrected"]>>();
+
+  /** @param openTerm returns the term in which mysqld is writable, if it is */
+  constructor(
+    private readonly server: MysqldServer,
+    private readonly openTerm: () => LeadershipEpoch | undefined,
+  ) {
+    this.enforcePasswordLength = createPasswordLengthEnforcer(server);
+    setInterval(() => void this.reconcile(), server.limits.declaredMs).unref();
+  }
+
+  /** Returns an error message if this member is not the writable leader. */
+  setDesiredState(wanted: DesiredAccounts): string | undefined {
+    const term = this.openTerm();
+    if (term === undefined) return "this member is not the primary, or is not writable yet";
+    this.resetIfTermEnded();
+    const known = retainUnchangedResourceStates(this.report, this.held?.wanted, wanted);
+    this.held = { wanted, term };
+    this.report = { revision: wanted.revision, isComplete: false, ...known };
+    void this.reconcile();
+    return undefined;
+  }
+
+  /** The report is empty once this agent is no longer the leader. */
+  current(): AccountsReport {
+    this.resetIfTermEnded();
+    return this.report;
+  }
+
+  async inspect(request: AccountsInspectionRequest): Promise<AccountsInspection> {
+    // The term outlasts a switchover between sites, and an old declaration must not apply after a failback.
+    this.resetIfTermEnded();
+    const isWritable = this.openTerm() !== undefined;
+    return { isWritable, ...(await inspectDeclaredAccounts(this.server, request)) };
+  }
+
+  private resetIfTermEnded(): void {
+    if (this.held === undefined || this.held.term === this.openTerm()) return;
+    this.held = undefined;
+    this.report = { isComplete: false, users: [], databases: [] };
+    this.applied.clear();
+    this.corrected.clear();
+  }
+
+  /** Only one run is active at a time. A declaration that arrives during a run is handled next. */
+  private async reconcile(): Promise<void> {
+    this.resetIfTermEnded();
+    const { held } = this;
+    if (held === undefined || this.running !== undefined) return;
+    this.running = this.compare(held).catch((error: unknown) => {
+      const waitsFor = getErrorMessage(error).slice(0, 500);
+      this.server.options.log("failed to reconcile the declared accounts and databases", { error: waitsFor });
+      if (this.held === held) this.report = { ...this.report, waitsFor };
+      setTimeout(() => void this.reconcile(), RETRY_MS).unref();
+    });
+    await this.running;
+    this.running = undefined;
+    if (this.held !== held) void this.reconcile();
+  }
+
+  /** @throws errors that affect all resources. */
+  private async compare(held: Declaration): Promise<void> {
+    const session = this.server.session("declared");
+    await this.enforcePasswordLength(held.wanted.policy?.minLength);
+    if (await hasForeignGrantTables(this.server, session))
+      throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
+    const failed = new Map<string, string>();
+    for (let pass = 1; ; pass += 1) {
+      const drift = await detectAccountDrift(this.server, session, held.wanted);
+      if (this.held !== held) return;
+      const pending = drift.all.filter(({ key, changes }) => changes.length > 0 && !failed.has(key));
+      const isLast = pending.length === 0 || pass > MAX_PASSES;
+      this.updateReport(held.wanted, drift, { failed, isLast });
+      if (isLast) return;
+      if (pass === 1) pending.forEach((one) => this.recordCorrection(one, drift));
+      for (let from = 0; from < pending.length; from += BATCH_SIZE) {
+        if (this.held !== held) return;
+        const batch = pending.slice(from, from + BATCH_SIZE);
+        await this.applyBatch(session, batch, failed);
+        const dropped = batch.flatMap(({ changes }) => changes.flatMap((change) => change.dropped ?? []));
+        await killOrphanedSessions(session, dropped);
+      }
+      // Retry once, because another resource may since have created a dependency such as a role.
+      if (pass === 1) failed.clear();
+    }
+  }
+
+  private updateReport(
+    { revision }: DesiredAccounts,
+    { users, databases, digests }: AccountDrift,
+    { failed, isLast }: { readonly failed: ReadonlyMap<string, string>; readonly isLast: boolean },
+  ): void {
+    const state = (decision: KeyedPlan): DeclaredObjectState[] => {
+      const { key } = decision;
+      const found = buildDeclaredResourceState(decision, { failed: failed.get(key), isLast });
+      if (found === undefined) return [];
+      if (found.state === "applied") this.applied.set(key, digests.get(key) ?? "");
+      const corrected = this.corrected.get(key);
+      return [{ ...found, ...(corrected && { corrected }) }];
+    };
+    this.report = {
+      revision,
+      isComplete: isLast || this.report.isComplete,
+      users: users.flatMap(state),
+      databases: databases.flatMap(state),
+    };
+  }
+
+  /** Records drift in a resource that was fully applied and has not changed since. */
+  private recordCorrection({ key, changes }: KeyedPlan, { digests }: AccountDrift): void {
+    if (this.applied.get(key) !== digests.get(key)) return;
+    this.applied.delete(key); // Report it once, however many attempts it takes.
+    const what = [...new Set(changes.map((change) => change.what))].join("; ").slice(0, 500);
+    this.corrected.set(key, { at: new Date().toISOString(), what });
+    this.server.options.log("reverting a manual change to a declared account or database", {
+      object: key,
+      what,
+    });
+  }
+
+  /**
+   * Runs all statements in one round trip. If MySQL rejects one, they are rerun individually so that the rest
+   * still apply.
+   * @throws if mysqld does not respond or too few replicas can acknowledge.
+   */
+  private async applyBatch(
+    session: MysqlSession,
+    pending: readonly KeyedPlan[],
+    failed: Map<string, string>,
+  ): Promise<void> {
+    await assertReplicasCanAcknowledge(this.server, session);
+    const statements = pending.flatMap(({ changes }) => changes.map(({ sql }) => sql));
+    try {
+      await session.batch(statements, QUERY_TIMEOUT_MS);
+    } catch (error) {
+      if (getMysqlErrorNumber(error) === undefined) throw error;
+      for (const one of pending) await this.applyIndividually(session, one, failed);
+    }
+  }
+
+  private async applyIndividually(
+    session: MysqlSession,
+    { key, changes }: KeyedPlan,
+    failed: Map<string, string>,
+  ): Promise<void> {
+    for (const { sql, what } of changes)
+      try {
+        await session.query(sql, QUERY_TIMEOUT_MS);
+      } catch (error) {
+        const number = getMysqlErrorNumber(error);
+        if (number === undefined) throw error;
+        // Statements before the rejected one have already run in the batch.
+        if (!failed.has(key) && !ALREADY_APPLIED_ERRORS.includes(number))
+          failed.set(key, `MySQL rejected a change (${what}): ${getErrorMessage(error)}`);
+      }
+  }
+}
+
+/**
+ * Kills the connections of those `users` that have no account left for any host. MySQL would keep them open
+ * with all their privileges.
+ */
+async function killOrphanedSessions(session: MysqlSession, users: readonly string[]): Promise<void> {
+  if (users.length === 0) return;
+  const all = users.map((user) => escape(user)).join(", ");
+  const [accounts = [], connections = []] = await session.batch(
+    [
+      `SELECT user user FROM mysql.user WHERE user IN (${all})`,
+      `SELECT id id, user user FROM information_schema.processlist WHERE user IN (${all})`,
+    ],
+    KILL_TIMEOUT_MS,
+  );
+  const orphans = connections.filter(({ user }) => !accounts.some((one) => one["user"] === user));
+  for (const { id } of orphans)
+    await killMysqlConnection((sql) => session.query(sql, KILL_TIMEOUT_MS), Number(id));
+}

@@ -1,0 +1,112 @@
+/**
+ * The agent of a fenced member, which only reports its status and accepts intents. It exits as soon as it is
+ * unfenced. The supervisor then restarts it, and the member rejoins as it would after any outage.
+ */
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { ROUTE_LONG_POLL_MS, type AgentRoute } from "../../../api/wire/route";
+import type { AgentApi, AgentHealthEndpoints } from "../../http/apps";
+import type { IntentStore } from "../../http/intent";
+import { createAgentMetrics } from "../../http/metrics";
+import { redactMemberStatus } from "../../http/status";
+import { SupervisorClient } from "../../mysqld/lifecycle/supervisorClient";
+import { EMPTY_MEMBER_HISTORY } from "../../topology/history";
+import { sleep } from "../../runtime/sleep";
+import { findInstanceFence } from "./fence";
+
+export interface FencedAgentDependencies {
+  readonly instance: string;
+  readonly intents: IntentStore;
+  readonly status: () => MemberStatus;
+  /** Called when the fence is lifted. */
+  readonly onUnfenced: () => void;
+}
+
+const REASON = "the instance is fenced; unfence it first";
+const refused = { status: 409, reason: REASON } as const;
+
+/** The API on port 9443. */
+export function createFencedAgentApi({
+  instance,
+  intents,
+  status,
+  onUnfenced: unfenced,
+}: FencedAgentDependencies): AgentApi {
+  return {
+    status,
+    generation: () => intents.current()?.generation ?? 0,
+    async putIntent(body) {
+      const result = await intents.put(body);
+      if (result.taken && findInstanceFence(intents.current(), instance) === undefined) unfenced();
+      return result;
+    },
+    membersPort: () => undefined,
+    // Peers must treat this member as unavailable.
+    raft: () => ({ status: 503, refused: REASON }),
+    transfer: () => ({ accepted: false, reason: REASON }),
+    publish: async () => ({ result: "unreachable", reason: REASON }),
+    readPrimaryAddresses: async () => refused,
+    countConnections: async () => refused,
+    drainConnections: async () => refused,
+    recover: async () => refused,
+    restore: async () => refused,
+    site: async () => refused,
+    verify: () => refused,
+    testDisk: () => undefined,
+    checksum: async () => refused,
+    renew: async () => refused,
+    findRemovedFeatures: async () => refused,
+    statements: async () => refused,
+    example: async () => refused,
+    listSessions: async () => refused,
+    killSessions: async () => refused,
+    accounts: () => ({ isComplete: false, users: [], databases: [] }),
+    putAccounts: () => refused,
+    inspectAccounts: () => Promise.resolve(refused),
+    putPasswords: () => refused,
+  };
+}
+
+/** The probes on port 8080. */
+export function createFencedProbes({
+  status,
+}: Pick<FencedAgentDependencies, "status">): AgentHealthEndpoints {
+  const no = (): boolean => false;
+  const metrics = createAgentMetrics({
+    status,
+    history: () => EMPTY_MEMBER_HISTORY,
+    canCommit: no,
+    waiting: () => undefined,
+  });
+  return {
+    live: () => true, // Kubernetes must not restart the container while someone works on the files.
+    ready: no,
+    primary: no,
+    replica: no,
+    route: (after) => buildFencedRoute(status(), after),
+    status: () => redactMemberStatus(status()),
+    metrics: () => metrics.text(),
+    metricsType: metrics.contentType,
+  };
+}
+
+/** A fenced member accepts no clients and knows nothing about the other members. */
+async function buildFencedRoute(status: MemberStatus, after: string | undefined): Promise<AgentRoute> {
+  const { name: instance, clusterId = "", formerClusterIds = [], term } = status;
+  const tag = `fenced-${term}`;
+  if (after === tag) await sleep(ROUTE_LONG_POLL_MS);
+  const nobody = { leads: false, serves: false, ip: "", others: [] };
+  return { tag, instance, clusterId, formerClusterIds, term, ...nobody };
+}
+
+/**
+ * Checks that no mysqld is running. If one is, the normal agent must first stop it cleanly. Otherwise the
+ * connection to the supervisor stays open, and `onShutdown` is called when the pod terminates.
+ */
+export async function checkMysqldStopped(socket: string, onShutdown: () => void): Promise<boolean> {
+  const ignore = (): void => undefined;
+  const client = new SupervisorClient(socket, { onExit: ignore, onShutdown, onLost: onShutdown });
+  const { pid } = await client.request({ do: "state" });
+  if (pid === undefined) return true;
+  client.close();
+  return false;
+}

@@ -1,0 +1,97 @@
+/** Configures the member's mysqld from the environment. A witness has no mysqld. */
+import * as path from "node:path";
+import { getInstanceName } from "../../api/kinds/names";
+import { agentSupportsScrypt } from "../../api/wire/earlierReleases";
+import { POD_PATHS } from "../../api/wire/paths";
+import { buildEncryptionOptions, getPeerHost, type AgentEnv } from "../runtime/env";
+import type { IntentStore } from "../http/intent";
+import type { AgentLogger } from "../runtime/log";
+import type { PrimaryServicePort } from "../mysqld/options";
+import { fetchPeerStatus } from "./peerRequests";
+import type { PeerNetwork } from "../peers";
+import { createCachedSecretsReader, createRaftMysqld, readBootId, type RaftMysqld } from "../raft/mysqld";
+import { createWitnessMysqldStub } from "../raft/mysqld/witness";
+import type { AgentStateStore } from "../store/store";
+
+export interface MemberMysqldDependencies {
+  readonly store: AgentStateStore;
+  readonly intents: IntentStore;
+  readonly peers: PeerNetwork;
+  readonly log: AgentLogger;
+  /** Pauses clients at the proxies before a switchover. */
+  readonly holdClients: () => Promise<boolean>;
+  readonly primaryService: PrimaryServicePort;
+}
+
+export async function createMemberMysqld(
+  env: AgentEnv,
+  dependencies: MemberMysqldDependencies,
+): Promise<RaftMysqld> {
+  if (!env.dataless) return createRaftMysqld(await buildMemberMysqlOptions(env, dependencies));
+  const { log } = dependencies;
+  const { supervisorSocket } = env.paths;
+  return createWitnessMysqldStub({ supervisorSocket, log: (text, fields) => log.info(fields ?? {}, text) });
+}
+
+export async function buildMemberMysqlOptions(
+  env: AgentEnv,
+  { store, intents, peers, log, holdClients, primaryService }: MemberMysqldDependencies,
+): Promise<Parameters<typeof createRaftMysqld>[0]> {
+  const { paths } = env;
+  const portOf = (member: string): number => peers.mysqldPort(getInstanceName(member)) ?? env.mysqlPort;
+  const getIntendedRole = (instance: string) =>
+    intents.current()?.members.find(({ name }) => name === instance)?.role;
+  return {
+    memberId: store.durable.memberId,
+    paths: {
+      datadir: paths.datadir,
+      run: paths.run,
+      socket: paths.mysqlSocket,
+      supervisorSocket: paths.supervisorSocket,
+      discarded: paths.discarded,
+      userConfig: path.join(paths.config, "my.cnf"),
+      serverTls: paths.tls,
+      agentTls: paths.agentTls,
+    },
+    command: env.mysqld,
+    isOutsidePod: paths.config !== POD_PATHS.config,
+    serverId: env.serverId,
+    port: env.mysqlPort,
+    bindAddress: env.listen ?? "*",
+    reportHost: getPeerHost(env, env.instance),
+    address: env.podIp,
+    node: env.node,
+    bootId: await readBootId(),
+    durability: env.durability,
+    rootHosts: ["localhost"],
+    resolve: (member) => ({ host: getPeerHost(env, getInstanceName(member)), port: portOf(member) }),
+    locate: (member) => ({ host: peers.mysqldHost(getInstanceName(member)), port: portOf(member) }),
+    getLastAddress: (member) => peers.getLastAddress(member),
+    isAddressReassigned: (member, address) => peers.isAddressReused(member, address),
+    secrets: createCachedSecretsReader(paths.secrets),
+    encryption: buildEncryptionOptions(env, () => intents.current()?.keyRotation),
+    clusterUuids() {
+      const { clusterId, former, knownUuids, serverUuids } = store.durable;
+      return [...new Set([clusterId, ...former, ...knownUuids, ...serverUuids])];
+    },
+    othersReadScrypt: () => doAllPeersSupportScrypt(env.instance, intents, peers),
+    isIntendedVoter: () => getIntendedRole(env.instance) === "voter",
+    isIntendedLearner: (member) => getIntendedRole(getInstanceName(member)) === "learner",
+    getBinlogLimit: () => intents.current()?.binlogLimit,
+    host: store,
+    holdClients,
+    primaryService,
+    log: (text, fields) => log.info(fields ?? {}, text),
+  };
+}
+
+async function doAllPeersSupportScrypt(
+  self: string,
+  intents: IntentStore,
+  peers: PeerNetwork,
+): Promise<boolean> {
+  const others = intents.current()?.members.filter(({ name }) => name !== self);
+  if (others === undefined) return false;
+  const read = others.map(async ({ name }) => agentSupportsScrypt(await fetchPeerStatus(peers, name)));
+  return (await Promise.all(read).catch(() => [false])).every(Boolean);
+}

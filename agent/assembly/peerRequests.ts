@@ -1,0 +1,118 @@
+/** Requests to other agents, apart from the topology's own messages. */
+import { DRAIN_PATH, DRAIN_RESPONSE_SCHEMA, type DrainResponse } from "../../api/wire/drain";
+import type { MemberStatus } from "../../api/wire/memberStatus";
+import {
+  PRIMARY_ADDRESSES_PATH,
+  PRIMARY_ADDRESSES_SCHEMA,
+  type PublishEndpointsRequest,
+} from "../../api/wire/publish";
+import { parseWireMessageJson } from "../../api/wire/schema";
+import {
+  CHECKSUM_RESPONSE_SCHEMA,
+  type ChecksumResponse,
+  type ChecksumRequest,
+} from "../../api/wire/verification";
+import type { IntentStore } from "../http/intent";
+import type { PeerNetwork } from "../peers";
+import type { EndpointPublishOutcome } from "../routing/publish";
+import { ChecksumUnsupportedError, type ChecksumPeers } from "../diagnostics/verify/compare";
+
+/** @throws Error if the peer does not respond successfully. */
+export async function fetchPeerStatus(peers: PeerNetwork, instance: string): Promise<MemberStatus> {
+  const reply = await peers.request(instance, { method: "GET", path: "/v1/status", timeoutMs: 2_000 });
+  if (reply.status !== 200) throw new Error(`the agent of ${instance} responded with HTTP ${reply.status}`);
+  return JSON.parse(reply.body) as MemberStatus;
+}
+
+/**
+ * Selects the members that should have the same data as this one, which excludes witnesses and delayed
+ * replicas.
+ */
+export function selectVerificationPeers(
+  self: string,
+  intents: Pick<IntentStore, "current">,
+  peers: PeerNetwork,
+): ChecksumPeers {
+  const members = intents.current()?.members ?? [];
+  const names = members
+    .filter(({ name, role, delayMs }) => name !== self && role !== "witness" && delayMs === undefined)
+    .map(({ name }) => name);
+  return { names, ask: (instance, request) => fetchPeerChecksum(peers, instance, request) };
+}
+
+/** The time allowed for reading the rows, after the peer has executed the requested GTIDs. */
+const CHECKSUM_READ_TIMEOUT_MS = 40_000;
+
+/** @throws Error if the peer does not respond successfully or is too old to compute checksums. */
+async function fetchPeerChecksum(
+  peers: PeerNetwork,
+  instance: string,
+  request: ChecksumRequest,
+): Promise<ChecksumResponse> {
+  const { status, body } = await peers.request(instance, {
+    method: "POST",
+    path: "/v1/checksum",
+    body: JSON.stringify(request),
+    timeoutMs: request.waitMs + CHECKSUM_READ_TIMEOUT_MS,
+  });
+  if (status === 404)
+    throw new ChecksumUnsupportedError(
+      `the agent of ${instance} runs an older release that cannot compute checksums`,
+    );
+  const answer = parseWireMessageJson(CHECKSUM_RESPONSE_SCHEMA, body);
+  if (status !== 200 || typeof answer === "string")
+    throw new Error(`the agent of ${instance} returned no valid checksum (HTTP ${status})`);
+  return answer;
+}
+
+/** Has another member write an EndpointSlice. @throws Error if that member is unreachable. */
+export async function publishThroughPeer(
+  peers: PeerNetwork,
+  instance: string,
+  request: PublishEndpointsRequest,
+): Promise<EndpointPublishOutcome> {
+  const reply = await peers.request(instance, {
+    method: "POST",
+    path: "/v1/publish",
+    body: JSON.stringify(request),
+    timeoutMs: 2_500,
+  });
+  if (reply.status === 204) return { result: "written" };
+  if (reply.status === 409) return JSON.parse(reply.body) as EndpointPublishOutcome;
+  return { result: "unreachable", reason: `the agent of ${instance} responded with HTTP ${reply.status}` };
+}
+
+/** @throws Error if the peer does not respond successfully, as is the case before release 0.5.0. */
+export async function fetchPrimaryAddresses(
+  peers: PeerNetwork,
+  instance: string,
+): Promise<readonly string[]> {
+  const { status, body } = await peers.request(instance, {
+    method: "GET",
+    path: PRIMARY_ADDRESSES_PATH,
+    timeoutMs: 2_500,
+  });
+  const answer = parseWireMessageJson(PRIMARY_ADDRESSES_SCHEMA, body);
+  if (status !== 200 || typeof answer === "string")
+    throw new Error(`the agent of ${instance} responded with HTTP ${status}`);
+  return answer.addresses;
+}
+
+const DRAIN_TIMEOUTS_MS = { GET: 1_000, POST: 7_000 };
+
+/** @throws Error if the peer does not respond successfully, as is the case before release 0.4.0. */
+export async function requestPeerDrain(
+  peers: PeerNetwork,
+  instance: string,
+  method: "GET" | "POST",
+): Promise<DrainResponse> {
+  const { status, body } = await peers.request(instance, {
+    method,
+    path: DRAIN_PATH,
+    timeoutMs: DRAIN_TIMEOUTS_MS[method],
+  });
+  const answer = parseWireMessageJson(DRAIN_RESPONSE_SCHEMA, body);
+  if (status !== 200 || typeof answer === "string")
+    throw new Error(`the agent of ${instance} responded with HTTP ${status}`);
+  return answer;
+}

@@ -1,0 +1,56 @@
+/** Locates and rotates the files of the slow log and the general log. */
+import { rm, stat } from "node:fs/promises";
+import type { SqlBatchRunner } from "../../member/control";
+import { rotateLogFile, getRotatedLogPath } from "./tail";
+
+export type QueryLogKind = "slow" | "general";
+export const QUERY_LOG_KINDS: readonly QueryLogKind[] = ["slow", "general"];
+
+export interface QueryLogFile {
+  readonly path: string;
+  readonly isOn: boolean;
+}
+
+const QUERY_TIMEOUT_MS = 5_000;
+
+const LOG_FILES_QUERY = `SELECT @@global.slow_query_log slow_on, @@global.slow_query_log_file slow_path,
+  @@global.general_log general_on, @@global.general_log_file general_path, @@global.datadir datadir`;
+
+/** @throws the server's error */
+export async function locateQueryLogFiles({
+  runBatch: ask,
+}: SqlBatchRunner): Promise<Readonly<Record<QueryLogKind, QueryLogFile>>> {
+  const [rows] = await ask([LOG_FILES_QUERY], QUERY_TIMEOUT_MS);
+  const row = rows?.[0] ?? {};
+  const parseFile = (kind: QueryLogKind): QueryLogFile => {
+    const path = String(row[`${kind}_path`]);
+    return {
+      path: path.startsWith("/") ? path : `${String(row["datadir"])}${path}`,
+      isOn: Number(row[`${kind}_on`]) === 1,
+    };
+  };
+  return { slow: parseFile("slow"), general: parseFile("general") };
+}
+
+/** Returns the size of a log file. A deleted file is recreated, because mysqld would keep writing to it. */
+export async function readLogSizeOrReopen(
+  kind: QueryLogKind,
+  path: string,
+  mysqld: SqlBatchRunner,
+): Promise<number> {
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined) await reopen(kind, mysqld);
+  return found?.size ?? 0;
+}
+
+/** Starts a new file and keeps the previous one. @throws the server's error */
+export const rotateQueryLog = (kind: QueryLogKind, path: string, mysqld: SqlBatchRunner): Promise<void> =>
+  rotateLogFile(path, () => reopen(kind, mysqld));
+
+/**
+ * Without LOCAL the statement would enter the binary log, and a replica must not log its own transactions.
+ */
+const reopen = async (kind: QueryLogKind, { runBatch: ask }: SqlBatchRunner): Promise<void> =>
+  void (await ask([`FLUSH LOCAL ${kind} LOGS`], QUERY_TIMEOUT_MS));
+
+export const removeRotatedLog = (path: string): Promise<void> => rm(getRotatedLogPath(path), { force: true });

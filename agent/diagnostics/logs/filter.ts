@@ -1,0 +1,96 @@
+/** Filters, rate-limits and prints the entries of the slow log and the general log. */
+import type { LogOutputSettings } from "../../../api/wire/intent";
+import { formatCount } from "../../../utils/formatCount";
+import type { SqlBatchRunner } from "../../member/control";
+import { shouldAuditEntry } from "./audit";
+import {
+  queryStatementDigest,
+  isStatementEntry,
+  buildQueryLogLine,
+  type QueryLogLabels,
+  type QueryLogLine,
+} from "./logLine";
+import type { QueryLogEntry } from "./entry";
+import type { QueryLogKind } from "./files";
+
+export interface QueryLogPrinterDependencies {
+  readonly mysqld: SqlBatchRunner;
+  /** Returns Porpoise's own accounts, whose activity is not printed. */
+  readonly ownUsers: () => Promise<readonly string[]>;
+  /** Whether the agent itself opened this connection under the user's name. It is not printed either. */
+  readonly isExcludedLogin: (thread: number, user: string) => boolean;
+  readonly print: (line: QueryLogLine) => void;
+  readonly about: Omit<QueryLogLabels, "log">;
+}
+
+/** Returns the log under which an entry is printed, or undefined if it is not printed. */
+export function selectOutputLog(
+  kind: QueryLogKind,
+  entry: QueryLogEntry,
+  wanted: LogOutputSettings,
+): QueryLogLine["log"] | undefined {
+  if (kind === "slow") return wanted.slow === true ? "slow" : undefined;
+  if (wanted.audit === true && shouldAuditEntry(entry)) return "audit";
+  return wanted.general === true ? "general" : undefined;
+}
+
+/**
+ * Prints the entries of one poll: up to `most` slow log or general log entries, followed by the number
+ * omitted. Audit entries are never omitted. @throws the server's error
+ */
+export async function printQueryLogEntries(
+  { mysqld, ownUsers, isExcludedLogin: isBorrowed, print, about }: QueryLogPrinterDependencies,
+  {
+    kind,
+    entries,
+    wanted,
+    most,
+  }: {
+    readonly kind: QueryLogKind;
+    readonly entries: readonly QueryLogEntry[];
+    readonly wanted: LogOutputSettings;
+    readonly most: number;
+  },
+): Promise<void> {
+  const own = new Set(entries.length === 0 ? [] : await ownUsers());
+  const isOwn = ({ thread = 0, user, isDoubtful }: QueryLogEntry): boolean =>
+    !isDoubtful && user !== undefined && (own.has(user) || isBorrowed(thread, user));
+  let printed = 0;
+  let omitted = 0;
+  for (const entry of entries) {
+    const log = selectOutputLog(kind, entry, wanted);
+    if (log === undefined || isOwn(entry)) continue;
+    if (log !== "audit" && printed === most) {
+      omitted += 1;
+      continue;
+    }
+    if (log !== "audit") printed += 1;
+    const digest = isStatementEntry(entry) ? await queryStatementDigest(mysqld, entry.text) : undefined;
+    print(
+      buildQueryLogLine({ log, ...about }, entry, {
+        withValues: wanted.values === true,
+        ...(digest && { digest }),
+      }),
+    );
+  }
+  if (omitted > 0)
+    print(
+      buildQueryLogNotice(
+        kind,
+        about,
+        `omitted ${formatCount(omitted, "log entry", "log entries")}: the limit is ${most} per second`,
+      ),
+    );
+}
+
+/** Builds a line that is about the log itself, not about a statement. */
+export const buildQueryLogNotice = (
+  log: QueryLogKind,
+  about: Omit<QueryLogLabels, "log">,
+  msg: string,
+): QueryLogLine => ({
+  log,
+  time: new Date().toISOString(),
+  ...about,
+  msg,
+});

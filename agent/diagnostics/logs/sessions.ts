@@ -1,0 +1,123 @@
+/**
+ * Attributes entries of the general log to accounts. The log names the account only at login, and any
+ * statement can contain lines that look like a login or a logout. So the log alone never renames or ends a
+ * session: the process list has to confirm it.
+ */
+import type { SqlBatchRunner } from "../../member/control";
+import type { QueryLogEntry } from "./entry";
+
+const QUERY_TIMEOUT_MS = 5_000;
+/** The largest `max_connections`. */
+const MAX_SESSIONS = 100_000;
+const LOGIN = /^(.{0,96})@([^\s@]*) on /s;
+
+interface Client {
+  readonly user: string;
+  readonly host: string;
+}
+
+interface Session {
+  readonly client: Client;
+  /** The log and the process list do not settle which account this is. */
+  readonly isDisputed: boolean;
+}
+
+type ProcessList = ReadonlyMap<number, Client>;
+
+interface ServerState {
+  readonly startedAtMs: number;
+  readonly connected: ProcessList;
+}
+
+/** Both tables are filled even with `performance_schema=OFF`. */
+async function readServerState({ runBatch: ask }: SqlBatchRunner): Promise<ServerState> {
+  const [rows = [], [status] = []] = await ask(
+    [
+      "SELECT id id, user user, host host FROM information_schema.processlist WHERE user <> 'unauthenticated user'",
+      "SELECT UNIX_TIMESTAMP() - variable_value started FROM performance_schema.global_status WHERE variable_name = 'Uptime'",
+    ],
+    QUERY_TIMEOUT_MS,
+  );
+  const connected = new Map<number, Client>();
+  for (const { id, user, host } of rows)
+    connected.set(Number(id), { user: String(user), host: String(host).replace(/:\d+$/, "") });
+  return { startedAtMs: Number(status?.["started"]) * 1_000, connected };
+}
+
+const isLogin = ({ command, text }: QueryLogEntry): boolean =>
+  (command === "Connect" || command === "Change user") && LOGIN.test(text);
+
+export class GeneralLogSessionTracker {
+  private readonly sessions = new Map<number, Session>();
+  /** Sessions that were missing from the last process list. The log may still hold unread entries of theirs. */
+  private ended = new Set<number>();
+  private startedAtMs: number;
+  /** A server start that the log has not reached yet. Connection ids are reused from there on. */
+  private pendingStart: ServerState | undefined;
+
+  private constructor(
+    private readonly mysqld: SqlBatchRunner,
+    server: ServerState,
+  ) {
+    this.startedAtMs = server.startedAtMs;
+    this.pendingStart = server;
+  }
+
+  /** @throws the server's error */
+  static async open(mysqld: SqlBatchRunner): Promise<GeneralLogSessionTracker> {
+    return new GeneralLogSessionTracker(mysqld, await readServerState(mysqld));
+  }
+
+  /** Adds user and host. `isCaughtUp`: these entries reach the end of the log. Never rejects. */
+  async attribute(entries: readonly QueryLogEntry[], isCaughtUp: boolean): Promise<QueryLogEntry[]> {
+    const connected = entries.some(isLogin) ? await this.readProcessList() : undefined;
+    const attributed = entries.map((entry) => {
+      this.applyPendingStart(entry);
+      return this.attributeEntry(entry, this.pendingStart ? undefined : connected?.get(entry.thread));
+    });
+    if (isCaughtUp || this.sessions.size >= MAX_SESSIONS) {
+      for (const id of this.ended) this.sessions.delete(id);
+      this.ended.clear();
+    }
+    if (connected) this.ended = new Set([...this.sessions.keys()].filter((id) => !connected.has(id)));
+    return attributed;
+  }
+
+  /** Entries that have been read are printed even if mysqld has gone away since. */
+  private async readProcessList(): Promise<ProcessList | undefined> {
+    const server = await readServerState(this.mysqld).catch(() => undefined);
+    if (server !== undefined && server.startedAtMs !== this.startedAtMs) {
+      this.startedAtMs = server.startedAtMs;
+      this.pendingStart = server;
+    }
+    return server?.connected;
+  }
+
+  private applyPendingStart({ time }: QueryLogEntry): void {
+    if (this.pendingStart === undefined || Date.parse(time) < this.pendingStart.startedAtMs) return;
+    this.sessions.clear();
+    this.ended.clear();
+    for (const [id, client] of this.pendingStart.connected)
+      this.sessions.set(id, { client, isDisputed: false });
+    this.pendingStart = undefined;
+  }
+
+  private attributeEntry(entry: QueryLogEntry, listed: Client | undefined): QueryLogEntry {
+    const [, user, host = ""] = (isLogin(entry) && LOGIN.exec(entry.text)) || [];
+    if (user !== undefined) {
+      this.ended.delete(entry.thread);
+      this.sessions.set(entry.thread, applyLogin(this.sessions.get(entry.thread), { user, host }, listed));
+    }
+    const { client, isDisputed = false } = this.sessions.get(entry.thread) ?? {};
+    const isRejected = user !== undefined && user !== client?.user;
+    return { ...entry, ...client, isDoubtful: entry.isDoubtful || isDisputed || isRejected };
+  }
+}
+
+/** `logged`: the client that a login entry names. `listed`: the one in the process list, if still connected. */
+function applyLogin(known: Session | undefined, logged: Client, listed: Client | undefined): Session {
+  if (listed?.user === logged.user) return { client: listed, isDisputed: false };
+  if (known === undefined) return { client: logged, isDisputed: listed !== undefined };
+  if (known.client.user === logged.user) return known;
+  return { client: known.client, isDisputed: known.client.user !== listed?.user };
+}

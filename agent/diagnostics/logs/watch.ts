@@ -1,0 +1,174 @@
+/**
+ * Manages MySQL's slow log and general log. mysqld never rotates these files, so the agent does, regardless
+ * of who enabled them. The logs that `spec.logs` selects are printed, and their rotated files are deleted
+ * once they have been read.
+ */
+import { readFile } from "node:fs/promises";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import type { LogOutputSettings } from "../../../api/wire/intent";
+import { replaceFileAtomically } from "../../../utils/replaceFile";
+import { countSchema, objectSchema, mapSchema, parseWireMessageJson } from "../../../api/wire/schema";
+import { formatCount } from "../../../utils/formatCount";
+import type { AgentLogger } from "../../runtime/log";
+import type { SqlBatchRunner } from "../../member/control";
+import {
+  locateQueryLogFiles,
+  rotateQueryLog,
+  QUERY_LOG_KINDS,
+  removeRotatedLog,
+  readLogSizeOrReopen,
+  type QueryLogKind,
+  type QueryLogFile,
+} from "./files";
+import { QueryLogFollower } from "./follower";
+import { GeneralLogParser } from "./generalLog";
+import { GeneralLogSessionTracker } from "./sessions";
+import { SlowLogParser } from "./slowLog";
+import { FileTailer, type FileReadPosition } from "./tail";
+import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependencies } from "./filter";
+
+export interface QueryLogLimits {
+  /** How often new entries are read. */
+  readonly everyMs: number;
+  /** How often the agent queries the paths of the log files. */
+  readonly askMs: number;
+  /** The size at which a file is rotated. One rotated file is kept. */
+  readonly fileBytes: number;
+  /** The maximum number of entries printed per poll. */
+  readonly entries: number;
+}
+
+/** With two files per log, the logs use 256 MiB plus what is written between two polls. */
+const LIMITS: QueryLogLimits = { everyMs: 1_000, askMs: 10_000, fileBytes: 64 * 1024 ** 2, entries: 100 };
+
+export interface QueryLogWatcherDependencies extends QueryLogPrinterDependencies {
+  readonly wanted: () => LogOutputSettings | undefined;
+  /** A session that stays open, for the frequent query of the file paths. */
+  readonly often: SqlBatchRunner;
+  /** The file that stores the read positions. */
+  readonly file: string;
+  readonly log: AgentLogger;
+}
+
+interface PrintedLog {
+  readonly path: string;
+  readonly followed: QueryLogFollower;
+  /** Only for the general log: the slow log names the account in each entry. */
+  readonly sessions: GeneralLogSessionTracker | undefined;
+}
+
+export class QueryLogWatcher {
+  private files: Readonly<Record<QueryLogKind, QueryLogFile>> | undefined;
+  private locatedAt = -Infinity;
+  private readonly printed = new Map<QueryLogKind, PrintedLog>();
+  private positions: Positions | undefined;
+  private isBusy = false;
+  private problem = "";
+
+  constructor(
+    private readonly dependencies: QueryLogWatcherDependencies,
+    private readonly limits = LIMITS,
+  ) {}
+
+  start(): void {
+    setInterval(() => void this.poll(), this.limits.everyMs).unref();
+  }
+
+  /** Never rejects. If mysqld is unavailable, the next poll tries again. */
+  async poll(): Promise<void> {
+    if (this.isBusy) return;
+    this.isBusy = true;
+    try {
+      await this.locateFiles();
+      for (const kind of QUERY_LOG_KINDS) await this.pollLog(kind);
+      this.problem = "";
+    } catch (error) {
+      this.locatedAt = -Infinity;
+      this.warnOnce(getErrorMessage(error));
+    } finally {
+      this.isBusy = false;
+    }
+  }
+
+  /** Logs an error unless it repeats the last one. An unavailable mysqld is reported elsewhere. */
+  private warnOnce(problem: string): void {
+    if (this.files === undefined || problem === this.problem) return;
+    this.problem = problem;
+    this.dependencies.log.warn({ error: problem }, "failed to read the MySQL slow log or general log");
+  }
+
+  private async locateFiles(): Promise<void> {
+    const now = performance.now();
+    if (now - this.locatedAt < this.limits.askMs) return;
+    this.files = undefined;
+    this.files = await locateQueryLogFiles(this.dependencies.often);
+    this.locatedAt = now;
+  }
+
+  private async pollLog(kind: QueryLogKind): Promise<void> {
+    const file = this.files?.[kind];
+    if (file === undefined) return;
+    const wanted = this.dependencies.wanted() ?? {};
+    const isPrinted = kind === "slow" ? wanted.slow : (wanted.general ?? wanted.audit);
+    if (isPrinted === true) await this.print(kind, file.path, wanted);
+    else this.printed.delete(kind);
+    if (file.isOn) await this.rotateIfLarge(kind, file.path);
+  }
+
+  private async rotateIfLarge(kind: QueryLogKind, path: string): Promise<void> {
+    const { mysqld, about, print, log } = this.dependencies;
+    const size = await readLogSizeOrReopen(kind, path, mysqld);
+    if (size < this.limits.fileBytes) return;
+    const missed = (await this.printed.get(kind)?.followed.countBytesLostByRotation()) ?? 0;
+    await rotateQueryLog(kind, path, mysqld);
+    log.info({ path, size }, "rotated a MySQL log file");
+    if (missed > 0)
+      print(
+        buildQueryLogNotice(
+          kind,
+          about,
+          `skipped ${formatCount(missed, "byte")} of the log: MySQL writes it faster than the agent can print it`,
+        ),
+      );
+  }
+
+  private async print(kind: QueryLogKind, path: string, wanted: LogOutputSettings): Promise<void> {
+    const { followed, sessions } = await this.follow(kind, path);
+    const before = followed.position;
+    const found = await followed.read();
+    const entries = (await sessions?.attribute(found, followed.isCaughtUp)) ?? found;
+    await printQueryLogEntries(this.dependencies, { kind, entries, wanted, most: this.limits.entries });
+    const { position } = followed;
+    if (position === undefined || (position.inode === before?.inode && position.offset === before.offset))
+      return;
+    this.positions = { ...this.positions, [path]: position };
+    await replaceFileAtomically(this.dependencies.file, JSON.stringify(this.positions), {
+      synced: "nothing",
+    });
+    if (before !== undefined && position.inode !== before.inode) await removeRotatedLog(path);
+  }
+
+  private async follow(kind: QueryLogKind, path: string): Promise<PrintedLog> {
+    const existing = this.printed.get(kind);
+    if (existing?.path === path) return existing;
+    this.positions ??= await loadPositions(this.dependencies.file);
+    const reader = kind === "slow" ? new SlowLogParser() : new GeneralLogParser();
+    const followed = new QueryLogFollower(new FileTailer(path, this.positions[path]), reader);
+    const sessions =
+      kind === "general" ? await GeneralLogSessionTracker.open(this.dependencies.mysqld) : undefined;
+    const created = { path, followed, sessions };
+    this.printed.set(kind, created);
+    return created;
+  }
+}
+
+/** The read position in each log, saved so that a restarted agent can resume. */
+type Positions = Readonly<Record<string, FileReadPosition>>;
+
+const POSITIONS = mapSchema(objectSchema({ inode: countSchema, offset: countSchema }));
+
+/** A malformed file is treated as missing. */
+async function loadPositions(file: string): Promise<Positions> {
+  const found = parseWireMessageJson(POSITIONS, await readFile(file, "utf8").catch(() => "{}"));
+  return typeof found === "string" ? {} : found;
+}

@@ -1,0 +1,167 @@
+/**
+ * Compares one chunk of a table across all members. The primary first reads it without locks, and the
+ * replicas read it once they have caught up. Equal checksums are conclusive, but concurrent writes can cause
+ * a difference. The chunk is then read again under a lock that is held until every replica has responded.
+ */
+import { SELECT_GTID_EXECUTED } from "../../../api/wire/externalServer";
+import type { ChecksumResponse, ChecksumRequest } from "../../../api/wire/verification";
+import { formatCount } from "../../../utils/formatCount";
+import { buildChunkChecksumQuery, type TableChunk } from "./chunks";
+import type { SqlRow } from "../../mysqld/connections/session";
+import type { SqlBatchRunner } from "../../member/control";
+import { sleep } from "../../runtime/sleep";
+import { CHUNK_READ_TIMEOUT_MS, parseChunkChecksum, type ChunkChecksum } from "./reader";
+import type { TableShape } from "./shape";
+
+export interface ChecksumPeers {
+  readonly names: readonly string[];
+  /** @throws if the member does not respond; ChecksumUnsupportedError */
+  ask(instance: string, request: ChecksumRequest): Promise<ChecksumResponse>;
+}
+
+/** The member's agent is too old to compute checksums. */
+export class ChecksumUnsupportedError extends Error {}
+
+export type ChunkComparisonResult =
+  | { readonly is: "equal"; readonly rows: number }
+  /** `what` describes the problem in a complete clause. */
+  | { readonly is: "different"; readonly rows: number; readonly what: string }
+  | { readonly is: "unknown"; readonly rows: number; readonly what: string };
+
+const MAX_ATTEMPTS = 8;
+/** The number of attempts before the first one that takes a lock. */
+const MIN_UNLOCKED_ATTEMPTS = 2;
+/** The pause between attempts, which lets blocked writers continue. */
+const PAUSE_MS = 500;
+/**
+ * How long replicas may take to catch up while no lock is held. A replica that lags by seconds gets there,
+ * whereas reading the chunk again would only move the target. With a lock the wait is short, because writers
+ * are blocked.
+ */
+const UNLOCKED_WAIT_MS = 20_000;
+const LOCKED_WAIT_MS = 1_000;
+const QUERY_TIMEOUT_MS = 5_000;
+
+export async function compareTableChunk(
+  reader: SqlBatchRunner,
+  peers: ChecksumPeers,
+  { shape, part }: { readonly shape: TableShape; readonly part: TableChunk },
+): Promise<ChunkComparisonResult> {
+  let last = await compareUnlocked(reader, peers, { shape, part });
+  for (let attempt = 1; attempt < MAX_ATTEMPTS && last.is !== "equal"; attempt += 1) {
+    await sleep(PAUSE_MS);
+    const isLocked = last.is === "different" && attempt >= MIN_UNLOCKED_ATTEMPTS;
+    last = await (isLocked ? compareLocked : compareUnlocked)(reader, peers, { shape, part });
+    if (isLocked && last.is === "different") return last;
+  }
+  return last.is === "different"
+    ? { ...last, is: "unknown", what: "the rows kept changing during the comparison" }
+    : last;
+}
+
+interface ChunkTarget {
+  readonly shape: TableShape;
+  readonly part: TableChunk;
+}
+
+/**
+ * Returns the GTIDs that replicas must have applied. They are read after the chunk, in the same round trip.
+ */
+const parseExecutedGtids = (rows: readonly SqlRow[] | undefined): string =>
+  String(rows?.[0]?.["gtids"] ?? "").replaceAll("\n", "");
+
+async function compareUnlocked(
+  reader: SqlBatchRunner,
+  peers: ChecksumPeers,
+  target: ChunkTarget,
+): Promise<ChunkComparisonResult> {
+  const [sums, executed] = await reader.runBatch(
+    [buildChunkChecksumQuery(target.shape, target.part), SELECT_GTID_EXECUTED],
+    CHUNK_READ_TIMEOUT_MS,
+  );
+  return compareWithPeers(peers, {
+    ...target,
+    own: parseChunkChecksum(sums?.[0]),
+    gtids: parseExecutedGtids(executed),
+    waitMs: UNLOCKED_WAIT_MS,
+  });
+}
+
+async function compareLocked(
+  reader: SqlBatchRunner,
+  peers: ChecksumPeers,
+  target: ChunkTarget,
+): Promise<ChunkComparisonResult> {
+  try {
+    const begin = ["SET SESSION innodb_lock_wait_timeout=1", "START TRANSACTION"];
+    const answers = await reader.runBatch(
+      [...begin, buildChunkChecksumQuery(target.shape, target.part, true)],
+      CHUNK_READ_TIMEOUT_MS,
+    );
+    const own = parseChunkChecksum(answers.at(-1)?.[0]);
+    const compareNow = async (): Promise<ChunkComparisonResult> => {
+      const [executed] = await reader.runBatch([SELECT_GTID_EXECUTED], QUERY_TIMEOUT_MS);
+      return compareWithPeers(peers, {
+        ...target,
+        own,
+        gtids: parseExecutedGtids(executed),
+        waitMs: LOCKED_WAIT_MS,
+      });
+    };
+    const first = await compareNow();
+    // The last commit before the lock may have entered gtid_executed slightly later.
+    return first.is === "different" ? await compareNow() : first;
+  } catch (error) {
+    if (!isLockTimeout(error)) throw error;
+    return { is: "unknown", rows: 0, what: "the rows are locked by a client transaction" };
+  } finally {
+    await reader.runBatch(["ROLLBACK"], QUERY_TIMEOUT_MS);
+  }
+}
+
+const isLockTimeout = (error: unknown): boolean =>
+  (error as { readonly errno?: unknown } | null)?.errno === 1205;
+
+async function compareWithPeers(
+  peers: ChecksumPeers,
+  {
+    shape,
+    part,
+    own,
+    gtids,
+    waitMs,
+  }: ChunkTarget & { readonly own: ChunkChecksum; readonly gtids: string; readonly waitMs: number },
+): Promise<ChunkComparisonResult> {
+  const { database, table } = shape;
+  const request = { database, table, ...part, gtids, waitMs };
+  const answers = await Promise.all(
+    peers.names.map(async (name) => ({ name, answer: await peers.ask(name, request).catch(treatAsLate) })),
+  );
+  return evaluateChunkChecksums(shape, own, answers);
+}
+
+/** A member that is briefly unavailable is queried again. @throws ChecksumUnsupportedError */
+function treatAsLate(error: unknown): ChecksumResponse {
+  if (error instanceof ChecksumUnsupportedError) throw error;
+  return { late: true };
+}
+
+export function evaluateChunkChecksums(
+  { digest }: Pick<TableShape, "digest">,
+  own: ChunkChecksum,
+  answers: readonly { readonly name: string; readonly answer: ChecksumResponse }[],
+): ChunkComparisonResult {
+  const rows = Number(own.rows);
+  const wrong = answers.flatMap(({ name, answer }) => {
+    if (answer.late) return [];
+    if (answer.shape === undefined) return [`the table is missing on ${name}`];
+    if (answer.shape !== digest) return [`${name} has different columns`];
+    if (answer.rows !== own.rows)
+      return [`${name} has ${formatCount(Number(answer.rows), "row")} instead of ${own.rows}`];
+    return answer.sum === own.sum ? [] : [`${name} has different values`];
+  });
+  if (wrong.length > 0) return { is: "different", rows, what: wrong.join("; ") };
+  const late = answers.filter(({ answer }) => answer.late).map(({ name }) => name);
+  if (late.length === 0) return { is: "equal", rows };
+  return { is: "unknown", rows, what: `${late.join(", ")} did not catch up in time` };
+}

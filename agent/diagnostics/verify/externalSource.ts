@@ -1,0 +1,56 @@
+/**
+ * Compares this cluster with the external server that it replicates from. The external server reads each
+ * chunk first, through the replication link, and this member reads it after catching up.
+ */
+import { EXTERNAL_ROWS_SCHEMA } from "../../../api/wire/link";
+import type { SqlBatchRunner } from "../../member/control";
+import type { ReplicationLinkSession } from "../../replicaCluster/linkClient";
+import type { ChecksumPeers } from "./compare";
+import { handleChecksumRequest, type TableChunkReader } from "./reader";
+
+export interface DataComparisonSides {
+  readonly name: string;
+  /** The reference side, which reads each chunk first. */
+  readonly reader: TableChunkReader;
+  readonly others: () => ChecksumPeers;
+  close(): void;
+}
+
+export async function openExternalComparison(
+  link: ReplicationLinkSession,
+  self: string,
+  own: SqlBatchRunner,
+): Promise<DataComparisonSides> {
+  const ask: SqlBatchRunner["runBatch"] = async (requested, limitMs) => {
+    // MySQL 5.7 and MariaDB do not support FOR SHARE.
+    const statements = requested.map((one) => one.replace(/ FOR SHARE$/, " LOCK IN SHARE MODE"));
+    return (await link.query({ about: "rows", statements }, EXTERNAL_ROWS_SCHEMA, limitMs)).answers;
+  };
+  try {
+    const [[{ version = "" } = {}] = []] = await ask(["SELECT VERSION() version"], VERSION_TIMEOUT_MS);
+    const across = { withoutJson: String(version).startsWith("5.") };
+    const localReader: TableChunkReader = {
+      runBatch: (statements, limitMs) => own.runBatch(statements, limitMs),
+      across,
+    };
+    const others: ChecksumPeers = {
+      names: [self],
+      async ask(_, request) {
+        const answer = await handleChecksumRequest(localReader, request);
+        if (typeof answer === "string") throw new Error(answer);
+        return answer;
+      },
+    };
+    return {
+      name: "the source server",
+      reader: { runBatch: ask, across },
+      others: () => others,
+      close: () => link.close(),
+    };
+  } catch (error) {
+    link.close();
+    throw error;
+  }
+}
+
+const VERSION_TIMEOUT_MS = 10_000;

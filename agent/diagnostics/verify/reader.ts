@@ -1,0 +1,78 @@
+/** Reads table chunks from the local mysqld in a dedicated session. */
+import {
+  CHECKSUM_REQUEST_SCHEMA,
+  type ChecksumResponse,
+  type ChecksumRequest,
+} from "../../../api/wire/verification";
+import { parseWireMessage } from "../../../api/wire/schema";
+import type { SqlRow } from "../../mysqld/connections/session";
+import { buildWaitForGtidsQuery } from "../../mysqld/sql";
+import type { SqlBatchRunner } from "../../member/control";
+import { buildChunkChecksumQuery, type TableChunk } from "./chunks";
+import {
+  buildTableColumnsQuery,
+  parseTableShape,
+  type CrossVersionComparison,
+  type TableShape,
+} from "./shape";
+
+/** If a chunk is slow to read, the following ones are smaller. */
+export const CHUNK_READ_TIMEOUT_MS = 20_000;
+const QUERY_TIMEOUT_MS = 10_000;
+
+export type TableChunkReader = SqlBatchRunner & { readonly across?: CrossVersionComparison | undefined };
+
+export async function readTableShape(
+  reader: TableChunkReader,
+  database: string,
+  table: string,
+): Promise<TableShape | undefined> {
+  const [columns = []] = await reader.runBatch([buildTableColumnsQuery(database, table)], QUERY_TIMEOUT_MS);
+  return parseTableShape(database, table, columns, reader.across);
+}
+
+export interface ChunkChecksum {
+  readonly rows: string;
+  readonly sum: string;
+}
+
+export const parseChunkChecksum = (row: SqlRow | undefined): ChunkChecksum => ({
+  rows: String(row?.["rows"] ?? ""),
+  sum: String(row?.["sum"] ?? ""),
+});
+
+/**
+ * The shape of the table that each reader read last. Reading a table's columns takes longer than reading a
+ * thousand rows, and a table has many chunks.
+ */
+const SHAPE_CACHE = new WeakMap<SqlBatchRunner, TableShape>();
+
+/** The first chunk bypasses the cache, so that it reveals any difference in the table's definition. */
+async function getCachedShape(
+  reader: SqlBatchRunner,
+  { database, table, after }: Pick<ChecksumRequest, "database" | "table" | "after">,
+): Promise<TableShape | undefined> {
+  const last = SHAPE_CACHE.get(reader);
+  if (after && last?.database === database && last.table === table) return last;
+  const shape = await readTableShape(reader, database, table);
+  if (shape) SHAPE_CACHE.set(reader, shape);
+  return shape;
+}
+
+/** Handles POST /v1/checksum. Returns an error message if the request is invalid. */
+export async function handleChecksumRequest(
+  reader: SqlBatchRunner,
+  body: unknown,
+): Promise<ChecksumResponse | string> {
+  const request = parseWireMessage(CHECKSUM_REQUEST_SCHEMA, body);
+  if (typeof request === "string") return request;
+  const { after, upTo, gtids, waitMs } = request;
+  const wait = buildWaitForGtidsQuery(gtids, waitMs / 1_000);
+  const [waited] = await reader.runBatch([wait], waitMs + QUERY_TIMEOUT_MS);
+  if (Number(waited?.[0]?.["late"]) !== 0) return { late: true };
+  const shape = await getCachedShape(reader, request);
+  if (!shape) return {};
+  const part: TableChunk = { ...(after && { after }), ...(upTo && { upTo }) };
+  const [sums] = await reader.runBatch([buildChunkChecksumQuery(shape, part)], CHUNK_READ_TIMEOUT_MS);
+  return { shape: shape.digest, ...parseChunkChecksum(sums?.[0]) };
+}

@@ -1,0 +1,106 @@
+/** The parts of a table's definition that a checksum needs. */
+import { createHash } from "node:crypto";
+import { escape } from "mysql2";
+import { quoteIdentifier } from "../../../api/mysql/scopes";
+import { translateMariadbCollation } from "../../../api/mysql/mariadbCollations";
+import type { SqlRow } from "../../mysqld/connections/session";
+
+export interface TableShape {
+  readonly database: string;
+  readonly table: string;
+  /** An SQL expression that serialises a row. */
+  readonly rowText: string;
+  /** The primary key columns. Empty if the table has no key by which it can be split into chunks. */
+  readonly key: readonly PrimaryKeyColumn[];
+  /** A hash of the column definitions, which should be equal on all members. */
+  readonly digest: string;
+  /** InnoDB's estimate of the data size. */
+  readonly bytes: number;
+}
+
+export interface PrimaryKeyColumn {
+  readonly name: string;
+  readonly kind: "integer" | "number" | "text" | "binary";
+}
+
+export const buildTableColumnsQuery = (database: string, table: string): string =>
+  `SELECT c.COLUMN_NAME name, c.DATA_TYPE type, c.COLUMN_TYPE whole, c.EXTRA extra, c.COLLATION_NAME collation, k.SEQ_IN_INDEX position,
+    t.DATA_LENGTH bytes, k.SUB_PART prefix
+  FROM information_schema.COLUMNS c
+  JOIN information_schema.TABLES t ON t.TABLE_SCHEMA = c.TABLE_SCHEMA AND t.TABLE_NAME = c.TABLE_NAME
+  LEFT JOIN information_schema.STATISTICS k ON k.TABLE_SCHEMA = c.TABLE_SCHEMA AND k.TABLE_NAME = c.TABLE_NAME
+    AND k.COLUMN_NAME = c.COLUMN_NAME AND k.INDEX_NAME = 'PRIMARY'
+  WHERE c.TABLE_SCHEMA = ${escape(database)} AND c.TABLE_NAME = ${escape(table)}
+  ORDER BY c.ORDINAL_POSITION`;
+
+/** Settings for comparing servers of different vendors or release series. */
+export interface CrossVersionComparison {
+  /** Skips JSON columns, which MySQL 5.7 serialises differently. */
+  readonly withoutJson: boolean;
+}
+
+/** Returns undefined if the table does not exist. */
+export function parseTableShape(
+  database: string,
+  table: string,
+  columns: readonly SqlRow[],
+  across?: CrossVersionComparison,
+): TableShape | undefined {
+  const [first] = columns;
+  if (!first) return undefined;
+  // Each server computes virtual columns itself.
+  const stored = columns.filter((column) => !String(column["extra"]).includes("VIRTUAL"));
+  const compared = across?.withoutJson === true ? stored.filter(({ type }) => type !== "json") : stored;
+  const texts = compared.map((column) =>
+    buildColumnExpression(quoteIdentifier(String(column["name"])), String(column["type"])),
+  );
+  const nulls = stored.map((column) => `ISNULL(${quoteIdentifier(String(column["name"]))})`);
+  const shape = columns.map(
+    across ? normaliseAcrossVersions : ({ name, whole, position }) => [name, whole, position],
+  );
+  return {
+    database,
+    table,
+    rowText: `CONCAT_WS('#', ${[...texts, `CONCAT(${nulls.join(", ")})`].join(", ")})`,
+    key: findChunkKey(columns),
+    digest: createHash("sha256").update(JSON.stringify(shape)).digest("hex").slice(0, 16),
+    bytes: Number(first["bytes"] ?? 0),
+  };
+}
+
+/** Integer display widths and collation names differ between versions. */
+const normaliseAcrossVersions = ({ name, type, collation, position }: SqlRow): readonly unknown[] => [
+  name,
+  String(type).replace("geometrycollection", "geomcollection"),
+  translateMariadbCollation(String(collation ?? "")).replace(/^utf8_/, "utf8mb3_"),
+  Number(position ?? 0),
+];
+
+/** A FLOAT would lose digits as text. Strings are compared by their bytes, whatever their collation. */
+function buildColumnExpression(column: string, type: string): string {
+  if (type === "float") return `${column} + 0e0`;
+  if (type === "bit") return `${column} + 0`;
+  if (type === "json") return `CAST(${column} AS CHAR)`;
+  if (/char|text|enum|set/.test(type)) return `CAST(${column} AS BINARY)`;
+  return /blob|geom|point|string|polygon|vector/.test(type) ? `SHA2(${column}, 256)` : column;
+}
+
+const KEY_KINDS: readonly (readonly [RegExp, PrimaryKeyColumn["kind"]])[] = [
+  [/^(tiny|small|medium|big)?int$/, "integer"],
+  [/^decimal$/, "number"],
+  [/^(var)?char$|^date(time)?$|^time(stamp)?$|^year$/, "text"],
+  [/^(var)?binary$/, "binary"],
+];
+
+/** A key is unusable if it has a prefix column, or one that does not sort by its text, such as an ENUM. */
+function findChunkKey(columns: readonly SqlRow[]): readonly PrimaryKeyColumn[] {
+  const inKey = columns
+    .filter(({ position }) => Number(position) > 0)
+    .sort((a, b) => Number(a["position"]) - Number(b["position"]));
+  const key = inKey.map(({ name, type, prefix }) => ({
+    name: String(name),
+    kind:
+      (prefix ?? null) === null ? KEY_KINDS.find(([pattern]) => pattern.test(String(type)))?.[1] : undefined,
+  }));
+  return key.every((column): column is PrimaryKeyColumn => column.kind !== undefined) ? key : [];
+}

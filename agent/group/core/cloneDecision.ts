@@ -1,0 +1,34 @@
+/** Decides whether a joining member is cloned or catches up from the binary logs. */
+import { countGtids, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
+import { containsAllGtids } from "./reports";
+import type { MemberId } from "./types";
+
+/** Above this number of transactions, replaying is no faster than cloning. */
+const MAX_REPLAY_TRANSACTIONS = 10_000;
+
+export interface GroupDonorGtids {
+  readonly has?: GtidText;
+  /** The GTIDs that have been purged from the member's binary logs, if known. */
+  readonly purged?: GtidText;
+}
+
+/** `has` is undefined if the joining member's data is incomplete. */
+export function needsCloneToJoin(has: GtidText | undefined, donors: readonly GroupDonorGtids[]): boolean {
+  if (has === undefined) return true;
+  if (donors.every(({ purged = "" }) => !containsAllGtids(has, purged))) return true;
+  return (
+    has === "" && donors.some((one) => countGtids(parseGtidSet(one.has ?? "")) > MAX_REPLAY_TRANSACTIONS)
+  );
+}
+
+/**
+ * Returns a member to clone instead of letting MySQL choose, which could pick a corrupt one. Returns undefined
+ * if no member or every member is corrupt.
+ */
+export function selectIntactDonor(
+  members: readonly { readonly from: MemberId; readonly primary?: MemberId; readonly isCorrupt?: boolean }[],
+): MemberId | undefined {
+  const intact = members.filter(({ isCorrupt }) => isCorrupt !== true);
+  if (intact.length === members.length) return undefined;
+  return (intact.find(({ from, primary }) => from !== primary) ?? intact[0])?.from;
+}

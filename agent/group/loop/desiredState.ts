@@ -1,0 +1,34 @@
+/** Interprets the controller's intent for this member's volume. */
+import { getInstanceName } from "../../../api/kinds/names";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import type { DesiredGroupCluster } from "./stateStore";
+import type { GroupMemberState } from "./state";
+
+/** `isRestored` means that the volume contains the backup that the cluster is bootstrapped from. */
+export function deriveDesiredGroupCluster(
+  intent: ClusterIntent,
+  durable: GroupMemberState["durable"],
+  isRestored: boolean,
+): DesiredGroupCluster {
+  const { initialised, clusterId, formerClusterIds } = intent;
+  const desired: DesiredGroupCluster = {
+    members: intent.members.filter(({ role }) => role === "voter").map(({ name }) => name),
+    initialised,
+    clusterId,
+    formerClusterIds,
+    published: intent.published ?? "",
+    stopped: intent.stopped === true,
+    lacksBackup: intent.restored === true && !isRestored,
+    isMulti: intent.writers !== undefined,
+    routesWritersToAll: intent.writers === "all",
+    readOnly: intent.readOnly === true,
+  };
+  // After a recovery or in-place restore, the controller learns the new cluster ID only from its first
+  // primary.
+  if (durable.former.includes(clusterId)) {
+    const alone = { members: [getInstanceName(durable.memberId)], stopped: false, published: "" };
+    return { ...desired, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.former };
+  }
+  // The members of the old cluster may still form a group, which must never open again.
+  return formerClusterIds.includes(durable.clusterId) ? { ...desired, members: [] } : desired;
+}

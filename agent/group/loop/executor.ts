@@ -1,0 +1,302 @@
+/** Executes the actions that agent/group/core decides on, one at a time. */
+import { isDeepStrictEqual } from "node:util";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { computeBackoffMs } from "../../../utils/backoff";
+import { buildBootstrapVote } from "../core/bootstrapVote";
+import { needsCloneToJoin, selectIntactDonor } from "../core/cloneDecision";
+import { filterRecentReports } from "../core/reports";
+import type { GroupAction } from "../core/types";
+import { computeAutoIncrementOffset } from "../core/multiPrimary";
+import type { MultiPrimarySettings } from "../mysqld/port";
+import type { GroupJoinSettings } from "../mysqld/sql";
+import { DataDirectoryLostError } from "../../mysqld/lifecycle/boot";
+import { shouldDisconnectClients } from "./promotion";
+import type { GroupStateStore, DesiredGroupCluster } from "./stateStore";
+import { buildGroupPeerReport, isGroupModeSettled, isGroupLeader } from "./state";
+import { listSuccessors } from "./switchoverTarget";
+
+const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 } as const;
+/** An election within this time after an announced switchover is reported as a switchover, not a failover. */
+const SWITCHOVER_WINDOW_MS = 15_000;
+
+export class GroupActionExecutor {
+  private working: Promise<void> | undefined;
+  /** The last step that failed, its number of consecutive failures, and the earliest time for a retry. */
+  private failed = { doing: "", times: 0, until: -Infinity };
+  /** Why this member bootstrapped its current group. */
+  private bootstrapCause: "bootstrap" | "restart" | undefined;
+  /** When clients were last disconnected for a promotion. It is infinite while that is in progress. */
+  private disconnectedAt = -Infinity;
+
+  constructor(private readonly store: GroupStateStore) {}
+
+  get isIdle(): boolean {
+    return this.working === undefined;
+  }
+
+  /** Starts the step unless it is backing off after a failure. The backoff does not delay other steps. */
+  private attempt(doing: string, work: () => Promise<void>): void {
+    const { failed } = this;
+    if (failed.doing !== doing || this.store.ports.clock.now() >= failed.until) this.startStep(doing, work);
+  }
+
+  /** Resolves when no step is in progress. */
+  async waitUntilIdle(): Promise<void> {
+    while (this.working !== undefined) await this.working;
+  }
+
+  /**
+   * Starts a step without awaiting it. A failure is reported and followed by a backoff, so that repairs do
+   * not thrash.
+   */
+  startStep(doing: string, work: () => Promise<void>): void {
+    const { clock, log } = this.store.ports;
+    this.store.set({ doing });
+    const ended = (failure?: string): void => {
+      this.working = undefined;
+      this.store.set({ doing: undefined, failure });
+    };
+    this.working = work().then(
+      () => {
+        this.failed = { ...this.failed, times: 0 };
+        ended();
+      },
+      (error: unknown) => {
+        const times = this.failed.doing === doing ? this.failed.times : 0;
+        const pauseMs = computeBackoffMs(RETRY_BACKOFF, times);
+        this.failed = { doing, times: times + 1, until: clock.now() + pauseMs };
+        log.warn({ doing, error: getErrorMessage(error), pauseMs }, "a Group Replication step failed");
+        ended(`${doing}: ${getErrorMessage(error)}`);
+      },
+    );
+  }
+
+  /** This runs beside the current step, which may itself be waiting for the applier. */
+  unblockPromotion(): void {
+    const { mysqld, clock, log } = this.store.ports;
+    if (!shouldDisconnectClients(this.store.state, this.disconnectedAt, clock.now())) return;
+    this.disconnectedAt = Infinity;
+    void mysqld
+      .disconnectClients()
+      .catch((error: unknown) =>
+        log.warn({ error: getErrorMessage(error) }, "failed to disconnect clients before the promotion"),
+      )
+      .finally(() => (this.disconnectedAt = clock.now()));
+  }
+
+  startMysqld(): void {
+    const { mysqld } = this.store.ports;
+    this.attempt("start mysqld", async () => {
+      this.store.set({ mysqld: "starting" });
+      try {
+        const { copied } = await mysqld.start({ isGivenUp: this.store.state.durable.cloning });
+        if (copied) await this.store.save({ cloning: false });
+        this.store.set({ mysqld: "running", startError: undefined });
+      } catch (error) {
+        this.store.set({ mysqld: "down", startError: getErrorMessage(error) });
+        // The member restarts empty and is cloned. Until then, its peers treat its data as unknown.
+        if (error instanceof DataDirectoryLostError) await this.store.save({ cloning: true, abstain: true });
+        throw error;
+      }
+    });
+  }
+
+  async execute(action: GroupAction, desired: DesiredGroupCluster): Promise<void> {
+    const { store: desk } = this;
+    switch (action.do) {
+      case "wait":
+        return;
+      case "ask":
+        await desk.saveBootstrapVote(buildBootstrapVote(desk.state.durable.memberId, action.request.term));
+        return desk.set({ asks: action.request });
+      case "found":
+        return this.attempt("found", () => this.bootstrapGroup(desired));
+      case "join":
+        return this.hasObsoleteData
+          ? this.attempt("empty", () => desk.ports.mysqld.deleteData())
+          : this.attempt("join", () => this.join());
+      case "leave":
+        return this.attempt("leave", () => this.leave());
+      case "close":
+        return this.isClosed ? undefined : this.attempt("close", () => this.close());
+      case "open":
+        return this.open(desired);
+    }
+  }
+
+  private get isClosed(): boolean {
+    const { look, leadership } = this.store.state;
+    return look?.offline === true && leadership === "none";
+  }
+
+  /**
+   * Whether obsolete data remains: a partial clone, or data that an administrator replaced. The group has the
+   * correct data.
+   */
+  private get hasObsoleteData(): boolean {
+    const { durable, look } = this.store.state;
+    return durable.cloning && look?.received !== "";
+  }
+
+  /** The votes are valid for one attempt only, whether or not it succeeds. */
+  private async bootstrapGroup({ isMulti }: DesiredGroupCluster): Promise<void> {
+    const { state, ports } = this.store;
+    this.bootstrapCause = state.asks?.since === undefined ? "bootstrap" : "restart";
+    this.store.set({ asks: undefined });
+    await ports.mysqld.bootstrapGroup(this.buildJoinSettings({ copies: false, isMulti }));
+  }
+
+  private async join(): Promise<void> {
+    const { state, ports } = this.store;
+    const inside = filterRecentReports(state.others, ports.clock.now()).filter(
+      ({ standing }) => standing === "in",
+    );
+    const copies = needsCloneToJoin(buildGroupPeerReport(state).has, inside);
+    this.bootstrapCause = undefined;
+    const donor = copies ? selectIntactDonor(inside) : undefined;
+    await this.store.save({ ...this.store.getClusterIdToAdopt(), cloning: copies, abstain: false });
+    if (donor !== undefined) return ports.mysqld.cloneFrom(donor); // The member joins after the restart.
+    await ports.mysqld.join(
+      this.buildJoinSettings({ copies, isMulti: inside.some(({ isMulti }) => isMulti) }),
+    );
+  }
+
+  private buildJoinSettings(options: Pick<GroupJoinSettings, "copies" | "isMulti">): GroupJoinSettings {
+    const { state, ports } = this.store;
+    return { ...ports.getJoinSettings(), clusterId: state.durable.clusterId, ...options };
+  }
+
+  /** Leaves the group cleanly. A leader switches over first if it can. */
+  async leave(): Promise<void> {
+    const { mysqld, log } = this.store.ports;
+    const { look, leadership } = this.store.state;
+    if (leadership === "open" && isGroupLeader(this.store.state) && (look?.members.length ?? 0) > 1)
+      await this.switchOver().catch((error: unknown) => {
+        log.warn({ error: getErrorMessage(error) }, "failed to switch over before leaving the group");
+        // The group elects a primary as soon as this member leaves, which is still a planned change.
+        return this.announceSwitchover();
+      });
+    await mysqld.leave();
+    this.store.set({ leadership: "none", cause: undefined });
+  }
+
+  /**
+   * `to` is a member ID and defaults to the member with the least lag. @throws Error if a switchover is not
+   * possible now.
+   */
+  async switchOver(to?: string): Promise<void> {
+    const { state, ports } = this.store;
+    const next = listSuccessors(state, ports.clock.now()).find(({ from }) => to === undefined || from === to);
+    if (next?.serverUuid === undefined)
+      throw new Error("no other member of the group can become the primary now");
+    await this.announceSwitchover();
+    const named = state.look?.named;
+    if (named !== undefined) {
+      // Close first so that the clients' commits precede the row. If the row is not updated, this member
+      // reopens.
+      await this.close();
+      return ports.mysqld.updateLeaderRow(named, { ...named, holder: next.from });
+    }
+    try {
+      await ports.mysqld.switchPrimary(next.serverUuid);
+    } catch (error) {
+      this.store.set({ leadership: "open" });
+      throw error;
+    }
+    await this.close();
+  }
+
+  private async announceSwitchover(): Promise<void> {
+    const { ports } = this.store;
+    this.store.set({ leadership: "ending" });
+    ports.broadcastReport(buildGroupPeerReport(this.store.state));
+    await ports.mysqld.holdClients();
+  }
+
+  private async close(past?: { readonly tookWrites: boolean }): Promise<void> {
+    await this.store.ports.mysqld.close(past);
+    this.store.set({ leadership: "none", cause: undefined });
+  }
+
+  /** Accepts writes where the group allows them, and reads on the other members. */
+  private open(desired: DesiredGroupCluster): void {
+    const { state } = this.store;
+    const { leadership, look, durable } = state;
+    const slot = computeAutoIncrementOffset(durable.memberId, desired);
+    const terms = look?.isMulti ? { slot, refusesWrites: desired.readOnly } : undefined;
+    // The previous agent opened mysqld.
+    if (state.admitted === undefined && look?.offline === false) this.store.set({ admitted: { terms } });
+    if (!isGroupLeader(state) || leadership === "ending") return this.serve(terms, desired);
+    if (leadership === "open") return this.keepLeading(terms, desired);
+    if (look?.readOnly === false) this.attempt("open", () => this.becomeLeader(terms));
+    else this.attempt("unseal", () => this.store.ports.mysqld.unseal());
+  }
+
+  private serve(terms: MultiPrimarySettings | undefined, desired: DesiredGroupCluster): void {
+    const { state, ports } = this.store;
+    if (state.leadership !== "none") return this.attempt("close", () => this.close());
+    if (state.look?.offline === true)
+      return this.attempt("serve", async () => {
+        if (state.isCorrupt === true) return;
+        // Writers that are still routed here must be rejected, so that they reconnect to the leader.
+        const welcomesWriters = terms !== undefined && desired.routesWritersToAll;
+        if (!welcomesWriters && (await ports.mysqld.lateWriters.poll()) !== "admit") return;
+        await ports.mysqld.serve(terms);
+        this.store.set({ admitted: { terms } });
+      });
+    // Clients must reconnect: a session keeps its initial AUTO_INCREMENT settings, and a writer would stay on
+    // a member that rejects its writes. Wait for a mode change to finish, because closing would kill MySQL's
+    // thread for that change and so remove the member from the group.
+    if (!isGroupModeSettled(state)) return;
+    if (!isDeepStrictEqual(state.admitted?.terms, terms))
+      this.attempt("close", () => this.close({ tookWrites: terms === undefined }));
+    else if (
+      state.isCorrupt === true ||
+      (terms === undefined && ports.mysqld.lateWriters.decide() === "reject")
+    )
+      this.attempt("close", () => this.close());
+  }
+
+  private keepLeading(terms: MultiPrimarySettings | undefined, { isMulti }: DesiredGroupCluster): void {
+    const { look, admitted } = this.store.state;
+    const { mysqld } = this.store.ports;
+    if (admitted?.terms?.slot !== terms?.slot || look?.offline === true)
+      return this.attempt("reopen", async () => {
+        await mysqld.reopen(terms);
+        this.store.set({ admitted: { terms } });
+      });
+    // Only a single primary can be kept read-only for another site.
+    if (isMulti && this.isClosedForOtherSite()) return;
+    // MySQL rejects a mode change while a member is joining or unreachable.
+    if (look?.isMulti !== isMulti && look?.members.every(({ state }) => state === "ONLINE"))
+      this.attempt("switch mode", () => mysqld.switchMode(isMulti));
+  }
+
+  private isClosedForOtherSite(): boolean {
+    const { site } = this.store.ports.mysqld.snapshot();
+    return site !== undefined && site.phase !== "writes";
+  }
+
+  private async becomeLeader(terms: MultiPrimarySettings | undefined): Promise<void> {
+    const { mysqld, onElected: elected } = this.store.ports;
+    const { durable, others, look } = this.store.state;
+    const above = Math.max(durable.term, ...others.map(({ term }) => term));
+    const epoch = await mysqld.claimLeadership(durable.memberId, above, look?.named);
+    await this.store.save({ term: epoch, ledTerm: epoch, vote: undefined });
+    this.store.set({ leadership: "won", cause: this.takeElectionCause(above) });
+    elected(epoch);
+    await mysqld.open(epoch, terms);
+    this.store.set({ leadership: "open", admitted: { terms } });
+    elected(epoch);
+  }
+
+  private takeElectionCause(before: number): "bootstrap" | "restart" | "transfer" | "leader-silent" {
+    // The time that it took to apply the backlog does not count.
+    const { handedOver, electedAt = this.store.ports.clock.now() } = this.store.state;
+    const since = electedAt - SWITCHOVER_WINDOW_MS;
+    const { bootstrapCause: began } = this;
+    this.bootstrapCause = undefined;
+    if (began !== undefined) return began;
+    return handedOver?.term === before && handedOver.at > since ? "transfer" : "leader-silent";
+  }
+}

@@ -1,0 +1,250 @@
+/**
+ * The main loop of a group member: poll mysqld, persist, report to the peers, decide and execute. The
+ * decisions are made in agent/group/core. The member keeps reporting while an action is running.
+ */
+import { getInstanceName } from "../../../api/kinds/names";
+import type { GroupMemberReport } from "../../../api/wire/group";
+import { decideBootstrapVote, buildBootstrapVote } from "../core/bootstrapVote";
+import { decideGroupAction, hasGroupDissolved } from "../core/decide";
+import { isSameGroup, computeLastGroup } from "../core/lastGroup";
+import type { GroupAction } from "../core/types";
+import { GroupStateStore, type GroupLoopDependencies, type DesiredGroupCluster } from "./stateStore";
+import { GroupActionExecutor } from "./executor";
+import { isAwaitingPromotion } from "./promotion";
+import {
+  buildGroupPeerReport,
+  isGroupLeader,
+  getLastKnownGroup,
+  findMemberByServerUuid,
+  type GroupMemberState,
+  type ReceivedGroupMessage,
+} from "./state";
+import { selectGroupSwitchoverTarget, shouldWaitForSuccessor } from "./switchoverTarget";
+
+/** A poll takes only a millisecond, and writers wait for the next poll after each change of primary. */
+const POLL_INTERVAL_MS = 100;
+/** Much shorter than the time after which peers consider a member unresponsive. */
+const REPORT_INTERVAL_MS = 300;
+/** How long a terminating pod waits for the action in progress. */
+const SHUTDOWN_WAIT_MS = 10_000;
+/** How often a terminating leader checks whether another member has caught up. */
+const SUCCESSOR_POLL_INTERVAL_MS = 500;
+
+export class GroupMemberLoop {
+  private readonly store: GroupStateStore;
+  private readonly executor: GroupActionExecutor;
+  private lastReport = { at: -Infinity, news: "" };
+  private tickStartedAt: number | undefined;
+
+  constructor(private readonly ports: GroupLoopDependencies) {
+    this.store = new GroupStateStore(ports);
+    this.executor = new GroupActionExecutor(this.store);
+  }
+
+  get state(): GroupMemberState {
+    return this.store.state;
+  }
+
+  /** The monotonic time at which the current iteration started, or undefined if the loop is idle. */
+  get busySince(): number | undefined {
+    return this.tickStartedAt;
+  }
+
+  /** `onShutdown` is called when the pod is terminating. */
+  async start(onShutdown: () => void): Promise<void> {
+    const { mysqld } = this.ports;
+    mysqld.listen({ exited: () => this.onExit(), shutdown: onShutdown });
+    if (await mysqld.inspect()) await this.adoptRunningMysqld();
+    this.scheduleTick();
+  }
+
+  /** Only the agent was restarted, so connected clients keep writing. */
+  private async adoptRunningMysqld(): Promise<void> {
+    const { mysqld, onElected: elected } = this.ports;
+    this.store.set({ mysqld: "running" });
+    await this.pollMysqld();
+    if (!isGroupLeader(this.state) || this.state.look?.offline !== false) return;
+    // In multi-primary mode, mysqld is also open if the row has just named this member and it has not claimed
+    // leadership yet.
+    const { memberId, ledTerm: epoch } = this.state.durable;
+    if (!(await mysqld.resume({ epoch, holder: memberId }))) return;
+    this.store.set({ leadership: "open" });
+    elected(epoch);
+  }
+
+  receiveReport(report: GroupMemberReport): void {
+    const at = this.ports.clock.now();
+    const before = this.state.others.find(({ from }) => from === report.from);
+    const hasChanged = before?.standing !== report.standing || before.has !== report.has;
+    if (report.handsOver) this.store.set({ handedOver: { term: report.term, at } });
+    // The local mysqld may have been paused and not yet know that the group continued without it.
+    if (this.state.leadership === "open" && report.standing === "in" && report.term > this.state.durable.term)
+      this.store.set({ leadership: "ending" });
+    // The group lists an exited mysqld for a few seconds, and would reject its replacement during that time.
+    const serverUuid = report.serverUuid ?? before?.serverUuid;
+    const heard: ReceivedGroupMessage = { ...report, serverUuid, at, since: hasChanged ? at : before.since };
+    this.store.set({ others: [...this.state.others.filter(({ from }) => from !== report.from), heard] });
+  }
+
+  /** `to` is a member ID. @throws Error if a switchover is not possible now. */
+  async switchOver(to: string | undefined): Promise<void> {
+    await this.executor.waitUntilIdle();
+    // The target may have fallen behind while the clients were being drained.
+    const target = selectGroupSwitchoverTarget(this.state, to && getInstanceName(to), this.ports.clock.now());
+    if ("reason" in target) throw new Error(target.reason);
+    await new Promise<void>((resolve, reject) => {
+      this.executor.startStep("hand over", () => this.executor.switchOver(to).then(resolve, reject));
+    });
+  }
+
+  continueAs(clusterId: string): void {
+    this.store.set({ others: [], asks: undefined });
+    const { memberId, term, former, clusterId: before } = this.state.durable;
+    const ids = { clusterId, former: [...former, before] };
+    void this.store.saveBootstrapVote(buildBootstrapVote(memberId, term + 1), ids).catch(this.ports.fatal);
+  }
+
+  /** Leaves the group cleanly. A leader switches over first, unless the whole cluster is stopping. */
+  async shutDown(drain?: () => Promise<void>): Promise<void> {
+    this.store.set({ isEnding: true });
+    if (this.state.look?.standing === "in" && !this.ports.getDesiredState()?.stopped) await drain?.();
+    const { clock, mysqld } = this.ports;
+    await Promise.race([
+      this.executor.waitUntilIdle(),
+      new Promise<void>((done) => clock.after(SHUTDOWN_WAIT_MS, done)),
+    ]);
+    if (this.state.look === undefined || this.state.look.standing === "out") return;
+    if (this.ports.getDesiredState()?.stopped) await mysqld.leave();
+    else await this.executor.leave();
+  }
+
+  /** Keeps a terminating leader open until another member has caught up, or until `mayWait` is false. */
+  async waitForSuccessor(mayWait: () => Promise<boolean>): Promise<void> {
+    const { clock, log, getDesiredState } = this.ports;
+    const shouldWait = (): boolean =>
+      getDesiredState()?.stopped !== true && shouldWaitForSuccessor(this.state, clock.now());
+    while (shouldWait() && (await mayWait())) {
+      if (this.state.awaitsSuccessor !== true) log.info({}, "serving until another member has caught up");
+      this.store.set({ awaitsSuccessor: true });
+      await new Promise<void>((done) => clock.after(SUCCESSOR_POLL_INTERVAL_MS, done));
+    }
+    this.store.set({ awaitsSuccessor: undefined });
+  }
+
+  private onExit(): void {
+    const gone = { look: undefined, cause: undefined, asks: undefined, admitted: undefined };
+    this.store.set({ mysqld: "down", leadership: "none", electedAt: undefined, ...gone });
+  }
+
+  private scheduleTick(): void {
+    this.ports.clock.after(POLL_INTERVAL_MS, () => {
+      this.tickStartedAt = this.ports.clock.now();
+      this.tick()
+        .then(() => {
+          this.tickStartedAt = undefined;
+          this.scheduleTick();
+        })
+        .catch(this.ports.fatal);
+    });
+  }
+
+  private async tick(): Promise<void> {
+    // Read this before polling, because a poll that starts before an action finishes may not show its
+    // effects.
+    const { isIdle } = this.executor;
+    await this.pollMysqld();
+    const desired = this.ports.getDesiredState();
+    if (desired !== undefined) await this.persistState(desired);
+    this.sendReportIfDue();
+    this.executor.unblockPromotion();
+    if (this.state.doing === "join" && hasGroupDissolved(this.state.others, this.ports.clock.now()))
+      await this.ports.mysqld.abortJoin();
+    if (this.state.isEnding || desired === undefined || !isIdle || !this.executor.isIdle) return;
+    if (this.state.mysqld === "down") return this.executor.startMysqld();
+    const order = this.decide(desired);
+    if (JSON.stringify(order) !== JSON.stringify(this.state.order)) this.store.set({ order });
+    await this.executor.execute(order, desired);
+  }
+
+  private decide(desired: DesiredGroupCluster): GroupAction {
+    const { others, look } = this.state;
+    const now = this.ports.clock.now();
+    return decideGroupAction({
+      self: buildGroupPeerReport(this.state),
+      others,
+      wanted: desired,
+      now,
+      expelled: look?.isExpelled,
+    });
+  }
+
+  /** If mysqld does not respond, its state is assumed unchanged. An exit is reported separately. */
+  private async pollMysqld(): Promise<void> {
+    const { mysqld, clock } = this.ports;
+    if (this.state.mysqld !== "running") return;
+    const look = await mysqld.observeGroup().catch(() => undefined);
+    const isOutdated = await mysqld.isPasswordOutdated().catch(() => false);
+    if (look === undefined || this.state.mysqld !== "running") return;
+    const { lagMs = 0, lagsFor, accountsDue, corruption } = mysqld.snapshot();
+    const isElected = isAwaitingPromotion({ ...this.state, look, lagMs }, clock.now());
+    const electedAt = isElected ? (this.state.electedAt ?? clock.now()) : undefined;
+    this.store.set({ look, isOutdated, lagMs, lagsFor, electedAt, isCorrupt: corruption !== undefined });
+    // This applies only to a sole first member. In a larger group, account changes wait until no member is
+    // joining.
+    const isReady = this.state.leadership === "open" && accountsDue !== true;
+    this.store.set({ isBusy: isGroupLeader(this.state) && look.members.length === 1 && !isReady });
+  }
+
+  /** The state must be on disk before it is reported and before clients are accepted. */
+  private async persistState(desired: DesiredGroupCluster): Promise<void> {
+    const { look, others, durable } = this.state;
+    const now = this.ports.clock.now();
+    if (look?.standing === "in") return this.persistGroup(desired);
+    if (desired.formerClusterIds.includes(durable.clusterId)) return this.followRecovery(desired);
+    const vote = decideBootstrapVote(buildGroupPeerReport(this.state), others, now);
+    if (vote === undefined) return;
+    this.store.set({ asks: undefined });
+    this.ports.log.info(
+      { ...vote, before: durable.term },
+      "voting for another member to bootstrap the group",
+    );
+    await this.store.saveBootstrapVote(vote);
+  }
+
+  /**
+   * An administrator has recovered the cluster without this member, or restored other data. The member gives
+   * up its own data once it has left the old group.
+   */
+  private async followRecovery({ clusterId, formerClusterIds: former }: DesiredGroupCluster): Promise<void> {
+    if (buildGroupPeerReport(this.state).standing !== "out") return;
+    this.store.set({ others: [], asks: undefined });
+    const forgotten = { config: undefined, vote: undefined, cloning: true, abstain: false };
+    await this.store.save({ clusterId, former, ...forgotten });
+  }
+
+  private async persistGroup(desired: DesiredGroupCluster): Promise<void> {
+    const { look, others, durable } = this.state;
+    const inside = others.filter(({ standing }) => standing === "in");
+    const before = getLastKnownGroup(durable);
+    const term = Math.max(before?.term ?? 0, ...inside.map(({ group }) => group?.term ?? 0));
+    const lists = (look?.members ?? []).map(({ uuid }) => findMemberByServerUuid(this.state, uuid));
+    const seen = { term, view: look?.viewNumber ?? 0, lists };
+    const group = computeLastGroup(before, seen, { others, wanted: desired, now: this.ports.clock.now() });
+    if (!isSameGroup(before, group)) await this.store.saveLastGroup(group);
+    // The leader determines the epoch. A former leader that has not closed must not adopt it, or it would
+    // publish itself in its successor's epoch.
+    const epoch = Math.max(durable.term, ...inside.map((one) => one.term));
+    if (epoch > durable.term && this.state.leadership === "none")
+      await this.store.save({ term: epoch, vote: undefined });
+    if (durable.cloning) await this.store.save({ cloning: false });
+  }
+
+  private sendReportIfDue(): void {
+    const at = this.ports.clock.now();
+    const report = buildGroupPeerReport(this.state);
+    const news = JSON.stringify([report.standing, report.term, report.lists, report.writes]);
+    if (at - this.lastReport.at < REPORT_INTERVAL_MS && news === this.lastReport.news) return;
+    this.lastReport = { at, news };
+    this.ports.broadcastReport(report);
+  }
+}

@@ -1,0 +1,143 @@
+/** Builds the status that a group member reports to users and the controller. */
+import { getInstanceName } from "../../../api/kinds/names";
+import type { PeerStatus } from "../../../api/wire/memberStatus";
+import { containsAllGtids, formatMissingGtids, filterRecentReports } from "../core/reports";
+import type { DesiredGroupCluster } from "./stateStore";
+import type { TopologyStatusReport } from "../../topology/member";
+import {
+  isGroupLeader,
+  findGroupLeader,
+  findMemberByServerUuid,
+  acceptsClientWrites,
+  type GroupMemberState,
+  type ReceivedGroupMessage,
+} from "./state";
+
+export interface GroupStatusInput {
+  readonly state: GroupMemberState;
+  readonly wanted?: DesiredGroupCluster;
+  /** Monotonic time in milliseconds. */
+  readonly now: number;
+}
+
+export function buildGroupStatusReport({ state, wanted, now }: GroupStatusInput): TopologyStatusReport {
+  const others = filterRecentReports(state.others, now);
+  const leads = isGroupLeader(state);
+  const isWanted = ({ from }: ReceivedGroupMessage): boolean =>
+    wanted?.members.includes(getInstanceName(from)) !== false;
+  return {
+    closed: wanted?.stopped === true && state.leadership === "none" && !acceptsClientWrites(state),
+    group: buildGroupSummary(state, others),
+    waitsFor: leads && wanted ? describeMissingMembers(state, wanted, others) : undefined,
+    peers: leads ? state.others.filter(isWanted).map((other) => buildPeerStatus(other, now)) : undefined,
+    phase: describeGroupPhase(state),
+    cause: state.startError,
+    mysqld: state.durable.cloning && state.look?.standing === "joins" ? "cloning" : state.mysqld,
+    errant: findErrantGtids(state, others),
+    quorum: buildQuorumStatus(state),
+  };
+}
+
+function buildGroupSummary(
+  state: GroupMemberState,
+  others: readonly ReceivedGroupMessage[],
+): TopologyStatusReport["group"] {
+  const { look, durable } = state;
+  if (look?.standing !== "in") return undefined;
+  const writers = others.filter(({ writes }) => writes).map(({ from }) => from);
+  if (acceptsClientWrites(state)) writers.push(durable.memberId);
+  return {
+    writers: writers.map(getInstanceName).sort(),
+    certifying: look.certifying,
+    conflicts: look.conflicts,
+  };
+}
+
+/** Only a member of the group can count the others, so a member outside it reports nothing. */
+function buildQuorumStatus({ look }: GroupMemberState): TopologyStatusReport["quorum"] {
+  const members = look?.members ?? [];
+  if (members.length === 0) return undefined;
+  const alive = members.filter(({ state }) => state === "ONLINE").length;
+  return { voters: members.length, needed: Math.floor(members.length / 2) + 1, alive };
+}
+
+/**
+ * Returns the GTIDs that this member has but the group does not. Such a member stays outside and keeps its
+ * data.
+ */
+function findErrantGtids(
+  { look, durable }: GroupMemberState,
+  others: readonly ReceivedGroupMessage[],
+): string {
+  const inside = others.filter(({ standing }) => standing === "in");
+  const [one] = inside;
+  if (look?.standing !== "out" || one === undefined || durable.cloning) return "";
+  if (inside.some(({ has = "" }) => containsAllGtids(has, look.received))) return "";
+  return formatMissingGtids(one.has ?? "", look.received);
+}
+
+function describeMissingMembers(
+  state: GroupMemberState,
+  { members }: DesiredGroupCluster,
+  others: readonly ReceivedGroupMessage[],
+): string | undefined {
+  const online = (state.look?.members ?? []).filter((listed) => listed.state === "ONLINE");
+  const inside = online.map(({ uuid }) => getInstanceName(findMemberByServerUuid(state, uuid) ?? "?.?"));
+  const missing = members.filter((name) => !inside.includes(name));
+  if (missing.length === 0) return undefined;
+  const isResponding = (name: string): boolean => others.some(({ from }) => getInstanceName(from) === name);
+  const labels = missing.map((name) => (isResponding(name) ? name : `${name} (not responding)`));
+  return `${labels.join(", ")} to join the group`;
+}
+
+const buildPeerStatus = ({ from, at, standing, lagMs }: ReceivedGroupMessage, now: number): PeerStatus => ({
+  memberId: from,
+  name: getInstanceName(from),
+  role: "voter",
+  answeredMsAgo: Math.max(0, Math.round(now - at)),
+  receiving: standing === "in",
+  lagMs,
+});
+
+/** Describes what the member is doing or waiting for. */
+export function describeGroupPhase(state: GroupMemberState): string {
+  const { doing, failure, isEnding, mysqld, startError } = state;
+  if (state.awaitsSuccessor) return "the pod is terminating; serving until another member has caught up";
+  if (isEnding) return "leaving the group and shutting down";
+  if (mysqld !== "running") return startError === undefined ? "starting mysqld" : `${startError}; retrying`;
+  if (failure !== undefined) return `${describeMembership(state)}; retrying a failed step: ${failure}`;
+  const lag = describeLag(state);
+  if (state.electedAt !== undefined && lag !== "")
+    return `elected by the group; applying its backlog before it accepts writes${lag}`;
+  return STEP_DESCRIPTIONS[doing ?? ""] ?? describeMembership(state);
+}
+
+function describeLag({ lagMs, lagsFor }: GroupMemberState): string {
+  if (lagMs < 1_000) return "";
+  return `, ${(lagMs / 1_000).toFixed(1)} s behind${lagsFor === undefined ? "" : `; ${lagsFor}`}`;
+}
+
+const STEP_DESCRIPTIONS: Readonly<Record<string, string>> = {
+  found: "bootstrapping the group with this member's data",
+  join: "joining the group and fetching missing transactions",
+  empty: "deleting obsolete data before a clone",
+  "switch mode": "switching the group between single-primary and multi-primary mode",
+  leave: "leaving the group",
+  open: "elected by the group; opening for writes",
+  "hand over": "switching over to another member; waiting for transactions to finish",
+};
+
+function describeMembership(state: GroupMemberState): string {
+  const { look, order, durable, leadership } = state;
+  if (order.do === "wait" || order.do === "leave" || order.do === "close") return order.reason;
+  if (leadership === "open") return `primary in term ${durable.term}, open for writes`;
+  const primary = findGroupLeader(state);
+  if (look?.standing === "in" && primary !== undefined) {
+    if (state.isCorrupt === true)
+      return `its data is corrupt; in the group with primary ${getInstanceName(primary)}, but rejecting clients`;
+    const offline = look.offline ? "; will be ready once writers are no longer routed here" : "";
+    const writes = acceptsClientWrites(state) ? ", accepting writes" : "";
+    return `in the group with primary ${getInstanceName(primary)}${writes}${describeLag(state)}${offline}`;
+  }
+  return order.do === "ask" ? "requesting votes to bootstrap the group" : "in a group without a primary";
+}

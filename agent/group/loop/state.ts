@@ -1,0 +1,168 @@
+/** The state of a group member, and the report that it sends to its peers. */
+import type { GroupMemberReport } from "../../../api/wire/group";
+import type { FailoverRecord, MysqldState } from "../../../api/wire/memberStatus";
+import type { ReceivedGroupReport, LastKnownGroup, GroupAction, GroupBootstrapRequest } from "../core/types";
+import { selectMultiPrimaryLeader } from "../core/multiPrimary";
+import type { GroupObservation } from "../mysqld/observation";
+import type { MultiPrimarySettings } from "../mysqld/port";
+import type { AgentStateStore } from "../../store/store";
+import type { LeadershipStage } from "../../topology/member";
+
+/** The latest message received from a peer. */
+export type ReceivedGroupMessage = GroupMemberReport & ReceivedGroupReport;
+
+export interface GroupMemberState {
+  readonly durable: AgentStateStore["durable"];
+  readonly mysqld: MysqldState;
+  /** Why mysqld fails to start. */
+  readonly startError?: string;
+  /** The latest poll of the running mysqld. */
+  readonly look?: GroupObservation;
+  readonly others: readonly ReceivedGroupMessage[];
+  /** When and in which term a primary last announced a switchover. */
+  readonly handedOver?: { readonly term: number; readonly at: number };
+  /** When this member learnt that it is to become the leader. Absent once it has claimed the role. */
+  readonly electedAt?: number;
+  readonly asks?: GroupBootstrapRequest;
+  readonly order: GroupAction;
+  /** The step that is in progress. */
+  readonly doing?: string;
+  /** Why the last step failed. */
+  readonly failure?: string;
+  readonly leadership: LeadershipStage;
+  /** Why this member became the primary, if it is one. */
+  readonly cause?: FailoverRecord["reason"];
+  /** The settings with which clients were last accepted. Absent if this agent has not accepted any yet. */
+  readonly admitted?: { readonly terms: MultiPrimarySettings | undefined };
+  readonly isEnding: boolean;
+  /** The pod is terminating, but the leader keeps serving until another member has caught up. */
+  readonly awaitsSuccessor?: boolean;
+  readonly isOutdated?: boolean;
+  readonly isBusy?: boolean;
+  readonly isCorrupt?: boolean;
+  readonly lagMs: number;
+  /** The cause of the lag, as text that follows the member's name. */
+  readonly lagsFor?: string;
+  readonly address: string;
+  readonly node?: string;
+}
+
+export const getLastKnownGroup = ({ config }: AgentStateStore["durable"]): LastKnownGroup | undefined =>
+  config && { term: config.term, view: config.version, members: config.voters };
+
+/** Stores the group in the format of `state.json`. */
+export const withLastKnownGroup = (
+  durable: AgentStateStore["durable"],
+  { term, view, members }: LastKnownGroup,
+): AgentStateStore["durable"] => ({
+  ...durable,
+  config: { term, version: view, voters: members, witnesses: [], k: 0 },
+});
+
+/** Maps a server UUID to a member ID. Returns undefined if that member's agent has never reported. */
+export function findMemberByServerUuid(
+  { durable, look, others }: GroupMemberState,
+  uuid: string,
+): string | undefined {
+  if (uuid === look?.uuid) return durable.memberId;
+  return others.find(({ serverUuid }) => serverUuid === uuid)?.from;
+}
+
+/**
+ * Returns the group's current or designated leader, or undefined if there is none or its agent has never
+ * reported.
+ */
+export function findGroupLeader(state: GroupMemberState): string | undefined {
+  const { look } = state;
+  if (look?.isMulti !== true) return look?.primary && findMemberByServerUuid(state, look.primary.uuid);
+  const seats = look.members.map((listed) => ({
+    id: findMemberByServerUuid(state, listed.uuid),
+    state: listed.state,
+  }));
+  return look.named && selectMultiPrimaryLeader(seats, look.named.holder);
+}
+
+export const isGroupLeader = (state: GroupMemberState): boolean =>
+  state.look?.standing === "in" && findGroupLeader(state) === state.durable.memberId;
+
+/**
+ * Checks that the leader reports the same mode as the local mysqld, and that no mode change is in progress.
+ */
+export function isGroupModeSettled(state: GroupMemberState): boolean {
+  const leader = state.others.find(({ from }) => from === findGroupLeader(state));
+  return leader?.standing === "in" && !leader.isBusy && (leader.isMulti ?? false) === state.look?.isMulti;
+}
+
+/** Checks whether clients may write to this member, whether or not it is the leader. */
+export function acceptsClientWrites({ look, admitted, isEnding }: GroupMemberState): boolean {
+  if (look?.standing !== "in" || look.offline || look.readOnly) return false;
+  return !isEnding && admitted?.terms?.refusesWrites !== true;
+}
+
+/** A member counts as joining even before MySQL lists it. */
+function getMembershipState({ mysqld, look, doing }: GroupMemberState): GroupMemberReport["standing"] {
+  if (mysqld !== "running" || look === undefined) return "down";
+  return look.standing === "out" && (doing === "found" || doing === "join") ? "joins" : look.standing;
+}
+
+/** Returns the report fields that describe the current group, or none if the member is in no group. */
+function buildGroupFields(
+  state: GroupMemberState,
+): Pick<GroupMemberReport, "lists" | "primary" | "isMulti" | "writes" | "waitsForLock"> {
+  const { look } = state;
+  if (look === undefined || getMembershipState(state) !== "in") return {};
+  return {
+    lists: look.members.flatMap(({ uuid }) => findMemberByServerUuid(state, uuid) ?? []),
+    primary: findGroupLeader(state),
+    ...(look.isMulti && { isMulti: true }),
+    ...(acceptsClientWrites(state) && { writes: true }),
+    ...(look.waitsForLock && { waitsForLock: true }),
+  };
+}
+
+type ReportFlags = Pick<GroupMemberReport, "isOutdated" | "isBusy" | "isCopying" | "isCorrupt">;
+
+/**
+ * `abstain` means that the data was lost rather than discarded, so it may have had the only copy of the last
+ * commits.
+ */
+const buildReportFlags = ({
+  isOutdated,
+  isBusy,
+  isCorrupt,
+  durable,
+  doing,
+}: GroupMemberState): ReportFlags => ({
+  ...(isOutdated && { isOutdated }),
+  ...(isCorrupt && { isCorrupt }),
+  ...((isBusy || doing === "switch mode") && { isBusy: true }),
+  ...(durable.cloning && !durable.abstain && { isCopying: true }),
+});
+
+export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport {
+  const { durable, look, asks, leadership, doing, isEnding } = state;
+  const standing = getMembershipState(state);
+  // A partial clone counts as no data, whichever GTID sets it reports.
+  const hasCompleteData = standing !== "down" && !durable.cloning;
+  return {
+    type: "groupAccount",
+    clusterId: durable.clusterId,
+    from: durable.memberId,
+    term: durable.term,
+    standing,
+    has: hasCompleteData ? look?.received : undefined,
+    purged: look?.purged,
+    group: getLastKnownGroup(durable),
+    ...buildGroupFields(state),
+    asks,
+    agreedTo: durable.vote,
+    serverUuid: look?.uuid,
+    ...buildReportFlags(state),
+    handsOver:
+      (leadership === "ending" && (doing === "hand over" || doing === "leave" || isEnding)) || undefined,
+    serving: standing === "in" && look?.offline === false && !isEnding,
+    lagMs: state.lagMs,
+    address: state.address,
+    node: state.node,
+  };
+}

@@ -1,0 +1,92 @@
+/** Holds the state of a group member and persists its durable part. */
+import type { GroupMemberReport } from "../../../api/wire/group";
+import type { GroupBootstrapVote } from "../core/bootstrapVote";
+import type { LastKnownGroup, DesiredGroupState } from "../core/types";
+import type { GroupMysqldPort } from "../mysqld/port";
+import type { GroupJoinSettings } from "../mysqld/sql";
+import type { AgentLogger } from "../../runtime/log";
+import type { ClockPort } from "../../raft/loop/ports";
+import type { AgentStateStore } from "../../store/store";
+import { withLastKnownGroup, type GroupMemberState } from "./state";
+
+export interface GroupLoopDependencies {
+  readonly mysqld: GroupMysqldPort;
+  readonly store: Pick<AgentStateStore, "durable" | "save">;
+  /** The pod's IP address. */
+  readonly address: string;
+  readonly node?: string;
+  /** Returns the desired state, or undefined if the controller has not sent an intent yet. */
+  readonly getDesiredState: () => DesiredGroupCluster | undefined;
+  readonly getJoinSettings: () => Omit<GroupJoinSettings, "copies" | "clusterId" | "isMulti">;
+  readonly broadcastReport: (report: GroupMemberReport) => void;
+  readonly onStateChange: (before: GroupMemberState, after: GroupMemberState) => void;
+  /** Called when the group has elected this member, so clients of the primary may be routed here. */
+  readonly onElected: (epoch: number) => void;
+  readonly clock: ClockPort;
+  readonly log: AgentLogger;
+  readonly fatal: (error: unknown) => void;
+}
+
+export interface DesiredGroupCluster extends DesiredGroupState {
+  readonly clusterId: string;
+  readonly formerClusterIds: readonly string[];
+  /** The group should be in multi-primary mode. */
+  readonly isMulti: boolean;
+  /** In multi-primary mode, the primary Service is meant to route to every member. */
+  readonly routesWritersToAll: boolean;
+  readonly readOnly: boolean;
+}
+
+type Durable = GroupMemberState["durable"];
+
+export class GroupStateStore {
+  private current: GroupMemberState;
+
+  constructor(readonly ports: GroupLoopDependencies) {
+    this.current = {
+      durable: ports.store.durable,
+      mysqld: "down",
+      others: [],
+      leadership: "none",
+      order: { do: "wait", reason: "starting" },
+      isEnding: false,
+      lagMs: 0,
+      address: ports.address,
+      node: ports.node,
+    };
+  }
+
+  get state(): GroupMemberState {
+    return this.current;
+  }
+
+  set(change: Partial<GroupMemberState>): void {
+    const before = this.current;
+    this.current = { ...before, ...change };
+    this.ports.onStateChange(before, this.current);
+  }
+
+  /** Resolves once the change is on disk. */
+  async save(change: Partial<Durable>): Promise<void> {
+    this.set({ durable: { ...this.current.durable, ...change } });
+    await this.ports.store.save(this.current.durable);
+  }
+
+  saveLastGroup(group: LastKnownGroup): Promise<void> {
+    return this.save(withLastKnownGroup(this.current.durable, group));
+  }
+
+  /** From this point, the member remembers only the group that it voted for. */
+  saveBootstrapVote(
+    { term, to, group }: GroupBootstrapVote,
+    ids = this.getClusterIdToAdopt(),
+  ): Promise<void> {
+    return this.save({ ...withLastKnownGroup(this.current.durable, group), term, vote: to, ...ids });
+  }
+
+  /** An empty volume belongs to the cluster from its first vote. */
+  getClusterIdToAdopt(): Partial<Durable> {
+    const clusterId = this.ports.getDesiredState()?.clusterId;
+    return this.current.durable.clusterId === "" && clusterId !== undefined ? { clusterId } : {};
+  }
+}

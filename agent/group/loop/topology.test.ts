@@ -1,0 +1,491 @@
+/** Runs three agents against fake mysqlds and checks their actions and reports. */
+import { afterEach, expect, test } from "vitest";
+import {
+  FAKE_GROUP_CLUSTER_ID,
+  createFakeMemberClock,
+  FakeGroupMember,
+  FakeReplicationGroup,
+} from "../../../test/samples/fakeGroup";
+import { waitUntil } from "../../../test/kit/waits";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import type { GroupMysqldPort } from "../mysqld/port";
+import { silentLog } from "../../runtime/log";
+import {
+  buildRecordAfterDataSwap,
+  INITIAL_HOST_BOOT_RECORD,
+  createAgentStateRecord,
+} from "../../store/record";
+import { createGroupTopology } from "./topology";
+
+const NAMES = ["shop-0", "shop-1", "shop-2"];
+const NEXT = "1b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
+const LIMIT_MS = 20_000;
+
+let intent: ClusterIntent;
+const all = new Map<string, FakeGroupMember>();
+afterEach(() => {
+  for (const played of all.values()) played.isGone = true;
+  all.clear();
+});
+
+async function start(): Promise<FakeGroupMember[]> {
+  const members = NAMES.map((name) => ({ name, role: "voter" as const }));
+  intent = {
+    epoch: 1,
+    generation: 1,
+    clusterId: FAKE_GROUP_CLUSTER_ID,
+    formerClusterIds: [],
+    members,
+    initialised: false,
+    timing: { heartbeatMs: 150, electionTimeoutMs: 1_000 },
+    autoFailover: true,
+    maxLagMs: 10_000,
+    usePrimary: "fallback",
+    onlineConfig: {},
+  };
+  const group = new FakeReplicationGroup();
+  for (const name of NAMES) all.set(name, new FakeGroupMember(name, group));
+  await Promise.all([...all.values()].map(startAgent));
+  return [...all.values()];
+}
+
+/** Each member's persistent state, which survives an agent restart. */
+const records = new Map<FakeGroupMember, ReturnType<typeof createAgentStateRecord>["durable"]>();
+async function startAgent(played: FakeGroupMember): Promise<void> {
+  const { name, port, events, published } = played;
+  const store = {
+    durable: records.get(played) ?? createAgentStateRecord(name, "00000001").durable,
+    restored: false,
+    save(durable: typeof store.durable) {
+      records.set(played, (store.durable = durable));
+      return Promise.resolve();
+    },
+  };
+  const topology = createGroupTopology({
+    instance: name,
+    store,
+    mysqld: port as GroupMysqldPort,
+    intent: () => intent,
+    clock: createFakeMemberClock(played),
+    log: silentLog,
+    deletionGraceMs: () => Promise.resolve(played.graceMs),
+    shutdownLeftMs: () => Infinity,
+    peers: {
+      sendByName: (to, message) => {
+        const other = all.get(to);
+        const body: unknown = JSON.parse(JSON.stringify(message));
+        if (to === name || played.isGone || other?.isGone !== false) return;
+        // Only messages from another cluster are rejected.
+        expect(other.topology.receiveMessage(body, { address: name })?.status ?? 409).toBe(409);
+      },
+      recordSender: () => undefined,
+    },
+    publications: {
+      publishPrimary: (epoch) => void published.push(epoch),
+      announce: (event) => void events.push(event),
+      busyMs: () => 0,
+      follow: () => undefined,
+    },
+    traffic: { message: () => undefined, verb: () => undefined },
+    addressOf: (instance: string) => `${instance}:3306`,
+    ip: name,
+    node: `node-of-${name}`,
+    exit: () => Promise.resolve(void (played.isGone = true)),
+    fatal: (error) => {
+      throw error;
+    },
+  });
+  played.topology = topology;
+  await topology.start();
+}
+
+const findLeader = (members: readonly FakeGroupMember[]): FakeGroupMember | undefined =>
+  members.find(({ topology, isGone }) => !isGone && topology.canCommit());
+const isHealthy = (members: readonly FakeGroupMember[]) => () =>
+  findLeader(members) !== undefined && members.every(({ topology }) => topology.isReady());
+
+test("empty members bootstrap one group with one leader", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  expect(members.flatMap(({ orders }) => orders).sort()).toEqual(["found", "join", "join"]);
+  const [first] = members;
+  expect(first?.topology.member()).toMatchObject({ role: "primary", leadership: "open", epoch: 2 });
+  expect(first?.published.at(-1)).toBe(2);
+  expect(first?.events[0]).toMatchObject({ reason: "PrimaryElected" });
+  expect(first?.topology.history().lastFailover).toMatchObject({
+    to: "shop-0.00000001",
+    reason: "bootstrap",
+  });
+  await waitUntil("all members know the epoch", () =>
+    members.every(({ topology }) => topology.member().epoch === 2),
+  );
+  expect(members[1]?.topology.report().phase).toBe("in the group with primary shop-0");
+});
+
+test("a crashed group primary is replaced, rejoins, and becomes primary again on request", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const [first, second] = members;
+  first?.die();
+  await waitUntil("another member is the leader", () => findLeader(members) === second);
+  expect(second?.topology.history().lastFailover).toMatchObject({ reason: "leader-silent", term: 3 });
+  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  expect(second?.topology.selectSwitchoverTarget("shop-0")).toEqual({ to: "shop-0" });
+  second?.topology.transfer({ to: "shop-0", reason: "requested by a test" });
+  await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
+  expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
+  expect(first?.orders.filter((order) => order === "found")).toHaveLength(1);
+});
+
+test("a primary reopens in the same epoch if MySQL rejects the switchover after it has closed", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const primary = findLeader(members)!;
+  await new Promise<void>((closed) => {
+    primary.port.switchPrimary = () => {
+      primary.offline = true;
+      closed();
+      return Promise.reject(new Error("a member is joining"));
+    };
+    primary.topology.transfer({ reason: "requested by a test" });
+  });
+  await waitUntil("the primary has reopened", () => !primary.offline);
+  expect(primary.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
+});
+
+test("an expelled primary closes because of its peers' reports, even if its mysqld has not noticed", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const [first, ...others] = members;
+  first?.freeze();
+  await waitUntil("another member is the leader", () => findLeader(others) !== undefined);
+  expect(first?.topology.canCommit()).toBe(false);
+  await waitUntil("shop-0 is closed", () => first?.offline === true);
+  expect(first?.topology.member().role).toBe("replica");
+});
+
+test("after all members crash, the one with the most transactions bootstraps the group and the others join", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  intent = { ...intent, initialised: true };
+  const [, , third] = members;
+  for (const member of members) member.die();
+  if (third) third.rows += 1;
+  await waitUntil("shop-2 is the leader", () => findLeader(members) === third);
+  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  expect(third?.orders).toEqual(["join", "found"]);
+});
+
+test("a terminating primary switches over before it leaves the group", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const [first, ...others] = members;
+  first?.topology.close();
+  await waitUntil("the agent has exited", () => first?.isGone === true);
+  await waitUntil("another member is the leader", () => findLeader(others) !== undefined);
+  expect(findLeader(others)?.topology.history().lastFailover?.reason).toBe("transfer");
+});
+
+test("a removed member leaves the group and reports that it is no longer a voter", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  intent = { ...intent, members: intent.members.slice(0, 2) };
+  const voters = (): unknown[] =>
+    members.map(({ topology }) => topology.member().configuration?.voters.length);
+  await waitUntil("all members report two voters", () => voters().join() === "2,2,2");
+  expect(members[0]?.topology.report().peers?.map(({ name }) => name)).toEqual(["shop-1"]);
+});
+
+test("restarting the agent leaves the group primary open in the same epoch", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const [first] = members;
+  if (first) await startAgent(first);
+  expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
+  expect(first?.offline).toBe(false);
+});
+
+test("after a replication password rotation, the members rejoin one at a time and the group has a leader", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  for (const member of members) member.isOutdated = true;
+  await waitUntil(
+    "all members have the new password",
+    () => members.every(({ isOutdated }) => !isOutdated),
+    LIMIT_MS,
+  );
+  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  expect(members.map(({ orders }) => orders)).toEqual([
+    ["found", "join"],
+    ["join", "join"],
+    ["join", "join"],
+  ]);
+});
+
+test("after quorum loss recovery, returning members discard their data and join under the new cluster ID", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  intent = { ...intent, initialised: true };
+  const [first, second, third] = members;
+  for (const member of members) member.die();
+  for (const member of [second, third]) if (member) member.isGone = true;
+  const { recovery } = first?.topology ?? {};
+  await waitUntil(
+    "shop-0 can be recovered",
+    () => recovery?.getSurvivorState().obstacle === undefined,
+    LIMIT_MS,
+  );
+  const clusterId = NEXT;
+  recovery?.continueAs(clusterId);
+  await waitUntil("shop-0 is the leader", () => findLeader(members) === first, LIMIT_MS);
+  intent = { ...intent, clusterId, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] };
+  for (const member of [second, third])
+    if (member) {
+      member.isGone = false;
+      await startAgent(member);
+    }
+  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  expect(second?.topology.member()).toMatchObject({ clusterId, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] });
+  expect(second?.orders).toEqual(["join", "empty", "copy"]);
+});
+
+test("after an in-place restore, the old group never reopens and its members clone the restored data", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const [first, ...others] = members as [FakeGroupMember, ...FakeGroupMember[]];
+  expect(first.topology.getSwapReadiness().whyOpen).toMatch(/has not closed to clients yet/);
+  intent = { ...intent, initialised: true, stopped: true };
+  await waitUntil("all members are closed", () => members.every(({ topology }) => topology.report().closed));
+  await waitUntil("shop-0 has stepped down", () => first.topology.getSwapReadiness().whyOpen === undefined);
+  expect(members.map(({ topology }) => topology.getSwapReadiness().ledLast)).toEqual([true, false, false]);
+
+  first.topology.close();
+  await waitUntil("the agent has exited", () => first.isGone);
+  const durable = records.get(first) ?? createAgentStateRecord("", "").durable;
+  const restored = Object.assign(new FakeGroupMember(first.name, new FakeReplicationGroup()), { rows: 1 });
+  records.set(
+    restored,
+    buildRecordAfterDataSwap({ format: 1, durable, host: INITIAL_HOST_BOOT_RECORD }, NEXT).durable,
+  );
+  all.set(first.name, restored);
+  await startAgent(restored);
+  await waitUntil("the restored member is the leader", () => restored.topology.canCommit(), LIMIT_MS);
+
+  intent = { ...intent, stopped: false, clusterId: NEXT, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] };
+  await waitUntil("the old group has dissolved", () => first.group.members.length === 0);
+  for (const other of others) other.group = restored.group;
+  await waitUntil("all members have rejoined", isHealthy([restored, ...others]), LIMIT_MS);
+  for (const { orders, published } of others)
+    expect([orders, published]).toEqual([["join", "empty", "copy"], []]);
+});
+
+test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps one leader and can be reverted", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const [first, second] = members;
+  const writers = (): readonly string[] => findLeader(members)?.topology.report().group?.writers ?? [];
+  intent = { ...intent, initialised: true, writers: "all" };
+  await waitUntil("three writers", () => writers().length === 3 && members.every(({ terms }) => terms));
+  expect(members.flatMap(({ orders }) => orders)).toEqual(["found", "join", "join"]);
+  expect(members.map(({ terms }) => terms?.slot)).toEqual([1, 2, 3]);
+  expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
+  expect(second?.topology.report().phase).toBe("in the group with primary shop-0, accepting writes");
+
+  first?.die();
+  await waitUntil("shop-1 is the leader", () => findLeader(members) === second);
+  await waitUntil(
+    "all members have rejoined",
+    () => isHealthy(members)() && writers().length === 3,
+    LIMIT_MS,
+  );
+  expect(findLeader(members)).toBe(second);
+  second?.topology.transfer({ to: "shop-0", reason: "requested by a test" });
+  await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
+  expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
+
+  intent = { ...intent, readOnly: true };
+  await waitUntil("the others refuse writes", () =>
+    members.slice(1).every(({ terms }) => terms?.refusesWrites),
+  );
+  intent = { ...intent, readOnly: false, writers: undefined };
+  await waitUntil("one writer", () => members.every(({ terms }) => !terms) && writers().join() === "shop-0");
+});
+
+test("a group keeps a single primary for as long as it replicates from another site", async () => {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const { port } = members[0];
+  const site = { phase: "follows", epoch: 0 };
+  const { observeGroup, snapshot } = port as GroupMysqldPort;
+  let polls = 0;
+  Object.assign(port, {
+    snapshot: () => ({ ...snapshot(), site }),
+    observeGroup(...args: Parameters<typeof observeGroup>) {
+      polls += 1;
+      return observeGroup(...args);
+    },
+  });
+  intent = { ...intent, initialised: true, writers: "all" };
+  await waitUntil("twenty polls", () => polls >= 20, LIMIT_MS);
+  expect(members.filter(({ terms }) => terms).length).toBe(0);
+  site.phase = "writes";
+  await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
+});
+
+/** Returns the primary and the two secondaries of a healthy group. */
+async function startHealthyGroup(): Promise<FakeGroupMember[]> {
+  const members = await start();
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  return members;
+}
+
+async function setLag(
+  primary: FakeGroupMember,
+  members: readonly FakeGroupMember[],
+  lag: { readonly lagMs: number; readonly isLocked?: boolean },
+): Promise<void> {
+  for (const member of members) Object.assign(member, lag);
+  const isKnown = ({ name }: FakeGroupMember): boolean =>
+    primary.topology.readers().some(({ instance, lagMs }) => instance === name && lagMs === lag.lagMs);
+  await waitUntil("the primary to know the lag", () => members.every(isKnown));
+}
+
+const waitForGroupTime = (member: FakeGroupMember, ms: number): Promise<void> =>
+  new Promise((done) => createFakeMemberClock(member).after(ms, done));
+
+test("after a crash, only the elected member disconnects the reader that blocks its applier", async () => {
+  const [first, second, third] = await startHealthyGroup();
+  await setLag(first, [second, third], { lagMs: 6_000, isLocked: true });
+  expect(second.topology.report().phase).toBe(
+    "in the group with primary shop-0, 6.0 s behind; is waiting for a lock",
+  );
+  first.die();
+  await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
+  expect([second.disconnections, third.disconnections]).toEqual([1, 0]);
+});
+
+test("a member that has caught up is promoted without disconnecting its readers", async () => {
+  const [first, second] = await startHealthyGroup();
+  first.topology.transfer({ to: "shop-1", reason: "requested by a test" });
+  await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
+  expect(second.disconnections).toBe(0);
+});
+
+test("a switchover to a lagging member is refused with the reason", async () => {
+  const [first, second, third] = await startHealthyGroup();
+  await setLag(first, [second], { lagMs: 2_500 });
+  expect(first.topology.selectSwitchoverTarget("shop-1")).toEqual({
+    reason:
+      "shop-1 has 2.5 s of replication lag, and writes would be blocked for as long (the limit is 2.0 s)",
+  });
+  expect(first.topology.selectSwitchoverTarget()).toEqual({ to: "shop-2" });
+  expect(first.topology.selectSwitchoverTarget("shop-7")).toEqual({
+    reason: "shop-7 is not online in the group",
+  });
+  await setLag(first, [third], { lagMs: 4_000 });
+  expect(first.topology.selectSwitchoverTarget()).toEqual({
+    reason: expect.stringMatching(/^shop-1 has 2.5 s .*; shop-2 has 4.0 s /) as string,
+  });
+});
+
+test("a switchover is recorded as one even if the new primary needs a long time for its backlog", async () => {
+  const [first, second, third] = await startHealthyGroup();
+  await setLag(first, [second], { lagMs: 30_000 });
+  await setLag(first, [third], { lagMs: 40_000 });
+  first.topology.close();
+  await waitUntil("shop-1 is applying its backlog", () => second.disconnections > 0);
+  expect(second.topology.report().phase).toBe(
+    "elected by the group; applying its backlog before it accepts writes, 30.0 s behind",
+  );
+  await waitForGroupTime(second, 20_000);
+  second.lagMs = 0;
+  await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
+  expect(second.topology.history().lastFailover?.reason).toBe("transfer");
+});
+
+test("a terminating primary keeps serving until a secondary has caught up, and switches over to it", async () => {
+  const [first, second, third] = await startHealthyGroup();
+  await setLag(first, [second, third], { lagMs: 30_000 });
+  first.terminate(3_600_000);
+  await waitForGroupTime(second, 5_000);
+  expect(first.topology.member().leadership).toBe("open");
+  expect(first.topology.report().phase).toMatch(/serving until another member has caught up/);
+  third.lagMs = 0;
+  await waitUntil("shop-2 is the leader", () => third.topology.canCommit());
+  expect(third.topology.history().lastFailover?.reason).toBe("transfer");
+});
+
+test.each([
+  { name: "it needs the rest of its grace period to shut down", graceMs: 63_000 },
+  { name: "failover.drainDelay is zero", drainDelayMs: 0 },
+  { name: "a client's lock prevents them from catching up", isLocked: true },
+])(
+  "a terminating primary stops waiting for its secondaries if $name",
+  async ({ graceMs = 3_600_000, isLocked = false, drainDelayMs }) => {
+    const [first, ...others] = await startHealthyGroup();
+    await setLag(first, others, { lagMs: 30_000, isLocked });
+    intent = { ...intent, drainDelayMs };
+    first.terminate(graceMs);
+    await waitUntil("the agent has exited", () => first.isGone);
+  },
+);
+
+test("in multi-primary mode, a member whose backlog contains the row that names it disconnects its clients", async () => {
+  const members = await startHealthyGroup();
+  const [first, second, third] = members;
+  intent = { ...intent, initialised: true, writers: "all" };
+  await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
+  const { named } = first.group;
+  const { observeGroup } = second.port as GroupMysqldPort;
+  second.port.observeGroup = async () => ({ ...(await observeGroup()), ...(second.isLocked && { named }) });
+  await setLag(first, [second], { lagMs: 1_500, isLocked: true });
+  first.topology.transfer({ to: "shop-1", reason: "requested by a test" });
+  await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
+  expect([second.disconnections, third.disconnections]).toEqual([1, 0]);
+});
+
+test("a former primary rejoins the group but rejects clients while writers are routed to it", async () => {
+  const members = await startHealthyGroup();
+  const [first, second] = members;
+  first.admission = "reject";
+  first.die();
+  await waitUntil("shop-0 has rejoined", () => first.topology.report().phase.includes("primary shop-1"));
+  await waitForGroupTime(second, 2_000);
+  expect(first.offline).toBe(true);
+  first.admission = "admit";
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+});
+
+test("an open secondary closes once it knows that writers are routed to it", async () => {
+  const [, second, third] = await startHealthyGroup();
+  second.admission = "reject";
+  third.admission = "unknown";
+  await waitUntil("shop-1 is closed", () => second.offline);
+  await waitForGroupTime(third, 1_000);
+  expect([second.offline, third.offline]).toEqual([true, false]);
+});
+
+test.each([
+  { writers: "all", offline: false },
+  { writers: "one", offline: true },
+] as const)(
+  "with writers: $writers, a restarted member that the primary Service names has offline: $offline",
+  async ({ writers, offline }) => {
+    const members = await startHealthyGroup();
+    const [, second] = members;
+    intent = { ...intent, initialised: true, writers };
+    await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
+    second.admission = "reject";
+    second.die();
+    await waitUntil("shop-1 has rejoined", () => second.topology.report().phase.includes("primary shop-0"));
+    await waitForGroupTime(second, 2_000);
+    await expect.poll(() => second.offline).toBe(offline);
+  },
+);
+
+test("the members of a group learn each other's nodes for the EndpointSlices", async () => {
+  const [first] = await start();
+  const listNodes = () => first?.topology.readers().map(({ node }) => node) ?? [];
+  await waitUntil("the other members' reports", () => listNodes().length === 2, LIMIT_MS);
+  expect(listNodes().sort()).toEqual(["node-of-shop-1", "node-of-shop-2"]);
+});

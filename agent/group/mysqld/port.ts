@@ -1,0 +1,95 @@
+/**
+ * The interface to a mysqld that uses Group Replication. `agent/group/mysqld` has the only
+ * implementation.
+ */
+import type { MemberMysqld } from "../../member/control";
+import type { LateWriterGate } from "../../mysqld/clients/lateWriters";
+import type { LeadershipEpoch, MemberId } from "../../topology/member";
+import type { GroupObservation, GroupLeaderRow } from "./observation";
+import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";
+
+export interface GroupMysqldListener {
+  /** mysqld has exited, for any reason. */
+  exited(): void;
+  /** The pod is terminating. */
+  shutdown(): void;
+}
+
+/** The settings under which a member of a multi-primary group accepts clients. */
+export interface MultiPrimarySettings {
+  /** The member's `auto_increment_offset` (agent/group/core/multiPrimary.ts). */
+  readonly slot: number;
+  /** `spec.readOnly` */
+  readonly refusesWrites: boolean;
+}
+
+/** Each operation must finish before the next one starts. Unless stated otherwise, MySQL errors propagate. */
+export interface GroupMysqldPort extends MemberMysqld {
+  /** Decides when a member that is not the leader may accept clients. */
+  readonly lateWriters: Pick<LateWriterGate, "decide" | "poll">;
+  listen(listener: GroupMysqldListener): void;
+  /** Returns whether a mysqld is already running. If so, it is adopted unchanged. */
+  inspect(): Promise<boolean>;
+  /**
+   * Starts mysqld closed to clients. With `isGivenUp`, it starts empty if it cannot start on its data.
+   * `copied` means that it started on a completed clone.
+   * @throws Error if the member's data is unexpectedly missing.
+   */
+  start(data: { readonly isGivenUp: boolean }): Promise<{ readonly copied: boolean }>;
+  /**
+   * Stops mysqld and deletes its data, because MySQL does not clone onto a member with errant transactions.
+   */
+  deleteData(): Promise<void>;
+  observeGroup(): Promise<GroupObservation>;
+  /** Checks whether the password that the member joined with was rotated some time ago. */
+  isPasswordOutdated(): Promise<boolean>;
+  /** Bootstraps the group with this member's data. */
+  bootstrapGroup(joinSettings: GroupJoinSettings): Promise<void>;
+  join(joinSettings: GroupJoinSettings): Promise<void>;
+  /** Replaces the data with this member's, outside the group. mysqld exits whether or not that succeeds. */
+  cloneFrom(donor: MemberId): Promise<void>;
+  /** Kills mysqld, which is the only way to interrupt `join`. Never throws. */
+  abortJoin(): Promise<void>;
+  /** Leaves the group. mysqld is killed if it fails to leave. */
+  leave(): Promise<void>;
+  /**
+   * Writes the next epoch to the leader row after the group has elected this member. Only the primary of a
+   * majority can do so. `above` is the highest known epoch. If `seen` is given, the row must still match it.
+   */
+  claimLeadership(self: MemberId, above: LeadershipEpoch, seen?: GroupLeaderRow): Promise<LeadershipEpoch>;
+  /** Updates the leader row, unless another member has changed it first. */
+  updateLeaderRow(from: GroupLeaderRow, to: GroupLeaderRow): Promise<void>;
+  /** Opens mysqld for writes. `writerSettings` is absent in single-primary mode. */
+  open(epoch: LeadershipEpoch, writerSettings?: MultiPrimarySettings): Promise<void>;
+  /** Allows the agents to write on a standby group's primary, which the group has left read-only. */
+  unseal(): Promise<void>;
+  /** Disconnects the open leader's clients so that they reconnect with new settings. */
+  reopen(writerSettings?: MultiPrimarySettings): Promise<void>;
+  /**
+   * Resumes leadership of an open mysqld after an agent restart. @returns whether the leader row still
+   * matches.
+   */
+  resume(own: GroupLeaderRow): Promise<boolean>;
+  /** Sets the consistency level in the background. A mysqld that is not running gets it when it joins. */
+  setConsistency(level: GroupConsistencyLevel | undefined): void;
+  /** Sets the AUTO_INCREMENT offset in the background. With undefined, the member uses all values. */
+  setAutoIncrementOffset(slot: number | undefined): void;
+  /** Accepts clients for reads, and also for writes if `writerSettings` is given. */
+  serve(writerSettings?: MultiPrimarySettings): Promise<void>;
+  /** Disconnects and rejects clients. `tookWrites` means that some writers will still be routed here. */
+  close(past?: { readonly tookWrites: boolean }): Promise<void>;
+  /**
+   * Ends the sessions of clients, whose locks may be blocking the applier. It stops if this member opens as
+   * the leader. Unlike the other operations, it may run during any of them.
+   */
+  disconnectClients(): Promise<void>;
+  /** Pauses clients at the proxies that support it, and lets their statements finish. Never throws. */
+  holdClients(): Promise<void>;
+  /**
+   * Disconnects the clients and makes the member with this server UUID the primary. After a failure, mysqld
+   * stays closed until `reopen`.
+   */
+  switchPrimary(uuid: string): Promise<void>;
+  /** Switches the group to multi-primary mode, or to single-primary mode with this leader as the primary. */
+  switchMode(isMulti: boolean): Promise<void>;
+}

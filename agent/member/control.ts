@@ -1,0 +1,117 @@
+/** The interfaces through which the agent uses a member's mysqld outside the Raft core. */
+import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
+import type { AccountsReport } from "../../api/wire/accountsReport";
+import type { SourceClusterIntent, WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
+import type { DesiredAccounts } from "../../api/wire/users";
+import type { ExplainResult } from "../mysqld/explain";
+import type { UpgradeChecker } from "../mysqld/lifecycle/upgradeCheck";
+import type { SqlRow } from "../mysqld/connections/session";
+import type { AuthCacheWarmerPort } from "../accounts/users/logins/authCacheWarmer";
+import type { MysqldActionPort } from "../raft/mysqld/port";
+import type { PodLogSettings } from "../supervisor/logFormat";
+import type { ReplicationLinkSession } from "../replicaCluster/linkClient";
+
+/** Sets the options that MySQL accepts without a restart. */
+export interface DynamicOptionsControl {
+  /**
+   * Sets the options in the background if mysqld is running, and again after each start. The snapshot reports
+   * the result.
+   */
+  applyOnlineConfig(config: Readonly<Record<string, string>>): void;
+}
+
+/** A member's settings that are independent of its Raft role. */
+export interface MemberSettingsControl {
+  /** Whether root may log in from the network. */
+  setRootAccess(access: { readonly remote: boolean }): void;
+  /** Takes effect at this member's next promotion. A current primary is not changed. */
+  setReadOnly(readOnly: boolean): void;
+  /** Sets which cluster the data belongs to, and which cluster it replicates from (agent/replicaCluster). */
+  setSite(site: SiteIntent): void;
+  /** Sets whether the whole cluster is being stopped. */
+  setStopped(stopped: boolean): void;
+  /** Returns the time until the supervisor of a terminating pod kills mysqld. */
+  getShutdownRemainingMs(): number;
+  /** Starts the next agent from this bundle. @throws Error with the supervisor's reason */
+  tryBundle(path: string): Promise<void>;
+  /** Why the last bundle that was sent is not in use. */
+  readBundleRejection(): Promise<string | undefined>;
+}
+
+export interface ReplicationDelayControl {
+  /**
+   * Sets the replication delay of a delayed read replica, or 0 for none. It is applied now if the member is
+   * replicating, and whenever it follows a primary.
+   */
+  setDelay(delayMs: number): void;
+  /** Delays every commit by `delayMs`. Undefined restores the user's setting. */
+  throttleCommits(delayMs: number | undefined): void;
+}
+
+export interface SiteIntent {
+  /** This cluster's id, followed by the ids that it had before recoveries. */
+  readonly clusterIds: readonly string[];
+  /** The remote cluster that this one replicates from, if any. */
+  readonly follows?: SourceClusterIntent;
+}
+
+/** Moves the writer role between two clusters that hold the same data. */
+export interface SiteSwitchoverPort {
+  /** @throws if the request is rejected or mysqld does not respond */
+  handleSiteRequest(request: WriterRoleRequest): Promise<WriterRoleResponse>;
+  /** @throws Error if there is no replication link or it does not respond */
+  openLink(): Promise<ReplicationLinkSession>;
+}
+
+/** Runs SQL in one particular session. */
+export interface SqlBatchRunner {
+  /**
+   * Returns the rows of each statement. Locks persist between calls, because the session is the same.
+   * @throws the server's error, or a timeout after which the statement is killed
+   */
+  runBatch(statements: readonly string[], limitMs: number): Promise<readonly (readonly SqlRow[])[]>;
+}
+export interface DataVerificationPort {
+  readonly tables: SqlBatchRunner;
+}
+
+export interface DiskTestPort {
+  /** Starts a write test of the data volume, unless one ran recently. The snapshot reports the result. */
+  testDisk(): void;
+}
+
+/** Serves the query logs and the statement statistics (logs/, statements/). */
+export interface MysqldDiagnosticsPort {
+  /** A dedicated session for diagnostics. */
+  readonly about: SqlBatchRunner;
+  /** A session that stays open anyway, for frequent quick queries that would otherwise need a login each. */
+  readonly often: SqlBatchRunner;
+  /** Returns the execution plan of an application statement. Never rejects. */
+  explain(statement: string, database: string | undefined): Promise<ExplainResult>;
+  /** Porpoise's own accounts. */
+  listOwnUsers(): Promise<readonly string[]>;
+  /** Whether the agent itself opened this connection under the user's name. */
+  isExcludedLogin(id: number, user: string): boolean;
+  /** Sets the format of the pod's log. Never rejects. */
+  setOutput(settings: PodLogSettings): Promise<void>;
+}
+
+/** Manages the accounts and databases declared with MySQLUser and MySQLDatabase. */
+export interface DeclaredAccountsPort {
+  /** Enforces them while this member is the primary. Returns the reason if the request is rejected. */
+  declare(wanted: DesiredAccounts): string | undefined;
+  declared(): AccountsReport;
+  inspectAccounts(request: AccountsInspectionRequest): Promise<AccountsInspection>;
+}
+
+/** Everything that the agent needs from a member's mysqld, in any topology. */
+export type MemberMysqld = DynamicOptionsControl &
+  MemberSettingsControl &
+  DeclaredAccountsPort &
+  AuthCacheWarmerPort &
+  DataVerificationPort &
+  DiskTestPort &
+  MysqldDiagnosticsPort &
+  SiteSwitchoverPort &
+  UpgradeChecker &
+  Pick<MysqldActionPort, "watchdog" | "stop" | "findLongTransactions" | "snapshot">;

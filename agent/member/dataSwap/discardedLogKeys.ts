@@ -1,0 +1,26 @@
+/**
+ * Discarded transactions are stored encrypted next to the data directory, and their keys are in that
+ * directory's keyring. An in-place restore moves the directory aside and eventually deletes it, so the keys
+ * are copied to the restored keyring.
+ */
+import { KeyringManager } from "../../../lib/keyring/manager";
+import { buildEncryptionOptions, type AgentEnv } from "../../runtime/env";
+import type { AgentLogger } from "../../runtime/log";
+import type { DataSwapRequest } from "./swap";
+
+export async function preserveDiscardedLogKeys(
+  env: AgentEnv,
+  { take }: Pick<DataSwapRequest, "take">,
+  log: AgentLogger,
+): Promise<void> {
+  const encryption = buildEncryptionOptions(env, () => undefined);
+  if (encryption === undefined || take !== "prepared") return;
+  const { paths, mysqld: command } = env;
+  const keeper = new KeyringManager({
+    command,
+    encryption,
+    datadir: paths.datadir,
+    log: (text, fields) => log.info(fields ?? {}, text),
+  });
+  await keeper.importBinlogKeys(paths.former);
+}

@@ -1,0 +1,330 @@
+/**
+ * The topology-independent management of mysqld: accounts, options, certificates, shutdown and diagnostics.
+ * Subclasses decide which member may write.
+ */
+import { dirname, join } from "node:path";
+import { LINK_USERNAME } from "../../api/kinds/reservedNames";
+import { getErrorMessage } from "../../utils/errorMessage";
+import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
+import type { AccountsReport } from "../../api/wire/accountsReport";
+import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
+import { watchMysqldMemory, type MemoryWatcher } from "./health/memory";
+import type { DesiredAccounts } from "../../api/wire/users";
+import { CORRUPTION_POLL_INTERVAL_MS } from "../mysqld/storage/corruption";
+import { createDiskIo } from "./health/diskIo";
+import { DISK_PROBE_INTERVAL_MS, DiskProbe } from "./health/diskProbe";
+import { enforceBinlogSizeLimit } from "../mysqld/storage/binlogLimit";
+import { watchMysqldCertificates } from "../mysqld/credentials/certificate";
+import { buildCloneStatus } from "../mysqld/storage/cloneProgress";
+import { EventSchedulerManager } from "../mysqld/clients/eventScheduler";
+import { explainAsApplicationUser, type ExplainResult } from "../mysqld/explain";
+import { readAgentUsernames } from "../mysqld/clients/gate";
+import { findUpgradeIncompatibilities } from "../mysqld/lifecycle/upgradeCheck";
+import { DynamicOptionManager } from "../mysqld/config/optionManager";
+import type { ManagedMysqldOptions } from "../mysqld/options";
+import { trackPreviousPasswords } from "../mysqld/credentials/secrets";
+import { MysqldServer, type MysqldLifecycleListener } from "../mysqld/server";
+import type { MysqlSession } from "../mysqld/connections/session";
+import type { MysqldSnapshot } from "../mysqld/snapshot";
+import { limitTemporaryFiles } from "../mysqld/storage/spill";
+import { stopMysqld } from "../mysqld/lifecycle/stop";
+import { watchTablespaceEncryption } from "../mysqld/storage/tablespaces";
+import {
+  BACKUP_LOCKS_QUERY,
+  OPEN_TRANSACTIONS_QUERY,
+  summariseLongTransactions,
+  type LongTransactionSummary,
+} from "../mysqld/clients/longTransactions";
+import { pollOnSharedTimer } from "../runtime/pollTimer";
+import { ReplicationLinkSession } from "../replicaCluster/linkClient";
+import { SiteRoleManager } from "../replicaCluster/roleManager";
+import type { PodLogSettings } from "../supervisor/logFormat";
+import { watchRemoteRootSessions } from "../accounts/system/rootAccess";
+import { startSystemAccountSync } from "../accounts/system/systemAccounts";
+import type { LeadershipEpoch } from "../topology/member";
+import { DeclaredAccountsReconciler } from "../accounts/users/reconciler";
+import { startAuthCacheWarmer, type AuthCacheWarmerPort } from "../accounts/users/logins/authCacheWarmer";
+import type { MemberMysqld, SiteIntent, SqlBatchRunner } from "./control";
+
+const DIAGNOSTIC_TIMEOUT_MS = 2_000;
+/** Used if the supervisor has not announced a shutdown deadline. */
+const DEFAULT_STOP_TIMEOUT_MS = 40_000;
+
+export abstract class ManagedMysqld implements MemberMysqld {
+  protected readonly server: MysqldServer;
+  protected readonly optionManager: DynamicOptionManager;
+  protected readonly scheduler: EventSchedulerManager;
+  protected readonly site: SiteRoleManager;
+  private readonly memory: MemoryWatcher;
+  /** Provisions the accounts from the Secrets if this member is the primary. */
+  private readonly provision: () => Promise<void>;
+  private readonly disconnectRemoteRoot: () => Promise<void>;
+  private readonly accounts: DeclaredAccountsReconciler;
+  private readonly diskProbe: DiskProbe;
+  readonly addPasswords: AuthCacheWarmerPort["addPasswords"];
+  readonly tables: SqlBatchRunner = this.createBatchRunner("verify");
+  readonly about: SqlBatchRunner = this.createBatchRunner("about");
+  readonly often: SqlBatchRunner = this.createBatchRunner("observe");
+  private stopped = false;
+  /** When the pod will be killed, in monotonic milliseconds. Undefined unless it is terminating. */
+  private shutdownDeadline: number | undefined;
+
+  /** Returns the term in which clients may write here, if there is one. */
+  protected abstract openTerm(): LeadershipEpoch | undefined;
+  protected abstract getLastObservation(): MysqldSnapshot;
+  /** Runs work that must not interleave with the topology's own statements. Errors are logged. */
+  protected abstract runSerialised(
+    failureMessage: string,
+    work: (session: MysqlSession) => Promise<void>,
+  ): void;
+  /** Resolves when nothing is running that could relax mysqld's durability again. */
+  protected abstract beforeStop(): Promise<void>;
+
+  constructor(
+    protected readonly options: ManagedMysqldOptions,
+    listener: MysqldLifecycleListener,
+  ) {
+    this.server = new MysqldServer(
+      { ...options, secrets: trackPreviousPasswords(options.secrets) },
+      {
+        onExit: (exit) => {
+          options.log("mysqld exited", { ...exit });
+          listener.onExit(exit);
+        },
+        onShutdown: (limitMs) => {
+          this.shutdownDeadline = performance.now() + limitMs;
+          this.updateDirtyPageFlushing();
+          listener.onShutdown(limitMs);
+        },
+      },
+    );
+    this.site = new SiteRoleManager(this.server, {
+      openTerm: () => (this.server.handsOver ? undefined : this.openTerm()),
+      changed: (writes) => (writes ? this.beginWrites() : void this.scheduler.stop()),
+      prepare: (session, writes) => this.prepareSite(session, writes),
+    });
+    const writesTerm = (): LeadershipEpoch | undefined => this.writesTerm();
+    this.provision = startSystemAccountSync(this.server, writesTerm);
+    this.disconnectRemoteRoot = watchRemoteRootSessions(this.server);
+    this.accounts = new DeclaredAccountsReconciler(this.server, writesTerm);
+    const isResponsive = (): boolean => this.getLastObservation().version !== undefined;
+    this.addPasswords = startAuthCacheWarmer(this.server, isResponsive);
+    watchMysqldCertificates(this.server, isResponsive);
+    this.scheduler = new EventSchedulerManager(this.server);
+    this.optionManager = new DynamicOptionManager(this.server, (failureMessage, work) =>
+      this.runSerialised(failureMessage, work),
+    );
+    limitTemporaryFiles(this.server);
+    this.memory = watchMysqldMemory(this.server);
+    enforceBinlogSizeLimit(this.server, isResponsive);
+    const diskIo = createDiskIo(join(dirname(options.paths.datadir), "disk-probe"));
+    this.diskProbe = new DiskProbe(diskIo, () => performance.now(), options.log);
+    pollOnSharedTimer(
+      () => (this.server.runningPid === undefined ? this.diskProbe.reset() : void this.diskProbe.tick()),
+      DISK_PROBE_INTERVAL_MS,
+    );
+    pollOnSharedTimer(
+      () => isResponsive() && void this.server.corruption.poll(),
+      CORRUPTION_POLL_INTERVAL_MS,
+    );
+    const { keyring, limits } = this.server;
+    if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.filesMs).unref();
+    if (keyring) watchTablespaceEncryption(this.server, isResponsive);
+  }
+
+  /** Like `openTerm`, but undefined while a remote cluster is the writer. */
+  private writesTerm(): LeadershipEpoch | undefined {
+    return this.site.isClosed ? undefined : this.openTerm();
+  }
+
+  private createBatchRunner(purpose: string): SqlBatchRunner {
+    return { runBatch: (statements, limitMs) => this.server.session(purpose).batch(statements, limitMs) };
+  }
+
+  async watchdog(armed: boolean): Promise<void> {
+    await this.server.supervisor.request({ do: "arm", armed });
+  }
+
+  async stop({
+    clean,
+    limitMs = this.getShutdownRemainingMs(),
+  }: {
+    clean: boolean;
+    limitMs?: number;
+  }): Promise<void> {
+    await stopMysqld(this.server, {
+      clean,
+      limitMs,
+      endFollow: () => this.beforeStop(),
+      stopApplying: () => this.stopApplying(),
+    });
+  }
+
+  /** The last step before mysqld is asked to stop. */
+  protected stopApplying(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  getShutdownRemainingMs(): number {
+    return this.shutdownDeadline === undefined
+      ? DEFAULT_STOP_TIMEOUT_MS
+      : Math.max(0, this.shutdownDeadline - performance.now());
+  }
+
+  checkUpgrade(series: string): ReturnType<typeof findUpgradeIncompatibilities> {
+    return findUpgradeIncompatibilities(this.server.session("look"), series);
+  }
+
+  async findLongTransactions(): Promise<LongTransactionSummary | undefined> {
+    const statements = [OPEN_TRANSACTIONS_QUERY, BACKUP_LOCKS_QUERY, "SHOW PROCESSLIST"];
+    const answers = await this.server.session("look").batch(statements, DIAGNOSTIC_TIMEOUT_MS);
+    const [transactions = [], locks = [], list = []] = answers;
+    return summariseLongTransactions({ transactions, locks, list }, await readAgentUsernames(this.server));
+  }
+
+  testDisk(): void {
+    void this.diskProbe.runTest();
+  }
+
+  snapshot(): MysqldSnapshot {
+    const { runningPid: pid, membersPort, certificates, certificateEndsAt } = this.server;
+    const lastEnd = this.memory.explainLastEnd();
+    const { keyring, tablespaces, encryptionError, startupFailure } = this.server;
+    const openTerm = this.openTerm();
+    const names = this.server.reservedNames.map(({ secret, key }) => `${secret}/${key}`);
+    return {
+      ...this.getLastObservation(),
+      pid,
+      membersPort,
+      certificates,
+      certificateEndsAt,
+      diskProbe: this.diskProbe.status,
+      options: this.optionManager.status,
+      ...(lastEnd && { lastEnd }),
+      refusesWrites: openTerm === undefined ? undefined : this.server.openedReadOnly,
+      accountsDue: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,
+      isRootTaken: (openTerm !== undefined && this.server.isRootTaken) || undefined,
+      keyring: keyring && {
+        ...keyring.state,
+        tablespaces: tablespaces && { ...tablespaces, error: encryptionError },
+      },
+      startupFailure,
+      corruption: this.server.corruption.status,
+      startErrorReason: this.server.startErrorReason,
+      clone: this.server.cloneProgress && buildCloneStatus(this.server.cloneProgress),
+      site: this.site.status,
+      reservedNames: openTerm === undefined || names.length === 0 ? undefined : names,
+    };
+  }
+
+  applyOnlineConfig(config: Readonly<Record<string, string>>): void {
+    const { event_scheduler: events, max_binlog_cache_size: commits, ...online } = config;
+    this.server.askedCommitLimit = commits === undefined ? undefined : Number(commits);
+    this.scheduler.asked = events;
+    this.optionManager.setDesired(online);
+  }
+
+  declare(wanted: DesiredAccounts): string | undefined {
+    return this.accounts.setDesiredState(wanted);
+  }
+
+  declared(): AccountsReport {
+    return this.accounts.current();
+  }
+
+  inspectAccounts(request: AccountsInspectionRequest): Promise<AccountsInspection> {
+    return this.accounts.inspect(request);
+  }
+
+  setRootAccess({ remote }: { readonly remote: boolean }): void {
+    if (this.server.remoteRoot === remote) return;
+    this.server.remoteRoot = remote;
+    void this.provision().then(() => this.disconnectRemoteRoot());
+  }
+
+  setReadOnly(readOnly: boolean): void {
+    this.server.isReadOnly = readOnly;
+  }
+
+  setSite({ clusterIds, follows }: SiteIntent): void {
+    this.server.clusterIds = clusterIds;
+    this.server.followedSite = follows;
+    this.site.recordDemotion(follows?.deposed);
+  }
+
+  handleSiteRequest(request: WriterRoleRequest): Promise<WriterRoleResponse> {
+    return this.site.handleCommand(request);
+  }
+
+  openLink(): Promise<ReplicationLinkSession> {
+    return ReplicationLinkSession.open(this.server);
+  }
+
+  /** Called before this cluster gives the writer role to a remote cluster, and before it takes that role. */
+  protected prepareSite(_session: MysqlSession, _writes: boolean): Promise<void> {
+    return Promise.resolve();
+  }
+
+  /**
+   * Call this when the member has opened as primary. `afterMs` delays background work so that clients go
+   * first.
+   */
+  protected opened(afterMs = 0): void {
+    this.site.opened();
+    if (this.site.isClosed) return;
+    if (afterMs === 0) return this.beginWrites();
+    const term = this.writesTerm();
+    setTimeout(() => {
+      if (term !== undefined && this.writesTerm() === term) this.beginWrites();
+    }, afterMs).unref();
+  }
+
+  /** Starts the work that only the writer does: provisioning accounts and running scheduled events. */
+  private beginWrites(): void {
+    void this.provision();
+    this.scheduler.start();
+  }
+
+  setStopped(stopped: boolean): void {
+    this.stopped = stopped;
+    this.updateDirtyPageFlushing();
+  }
+
+  /**
+   * A mysqld that is about to stop flushes its dirty pages as soon as no client can write, because a shutdown
+   * with gigabytes of them takes minutes. If the stop is cancelled, its options are restored.
+   */
+  protected updateDirtyPageFlushing(): void {
+    const willStop = this.stopped || this.shutdownDeadline !== undefined;
+    this.optionManager.setFlushing(willStop && this.openTerm() === undefined);
+  }
+
+  async tryBundle(path: string): Promise<void> {
+    await this.server.supervisor.request({ do: "bundle", path });
+  }
+
+  explain(statement: string, database: string | undefined): Promise<ExplainResult> {
+    return explainAsApplicationUser(this.options, statement, database);
+  }
+
+  async listOwnUsers(): Promise<readonly string[]> {
+    return [...(await readAgentUsernames(this.server)), LINK_USERNAME];
+  }
+
+  isExcludedLogin(id: number, user: string): boolean {
+    return this.server.borrowed.has(id, user);
+  }
+
+  async setOutput(settings: PodLogSettings): Promise<void> {
+    const { supervisor } = this.server;
+    await supervisor
+      .request({ do: "output", settings })
+      .catch((error: unknown) =>
+        this.options.log("failed to change the format of the pod's log", { error: getErrorMessage(error) }),
+      );
+  }
+
+  async readBundleRejection(): Promise<string | undefined> {
+    return (await this.server.readProcessState()).refusedBundle;
+  }
+}

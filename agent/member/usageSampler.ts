@@ -1,0 +1,42 @@
+/** Samples mysqld's connection usage and dirty pages every few seconds, for the status. */
+import {
+  describeConnectionExhaustion,
+  buildConnectionExhaustionQuery,
+} from "../mysqld/clients/connectionExhaustion";
+import { readAgentUsernames } from "../mysqld/clients/gate";
+import type { MysqldServer } from "../mysqld/server";
+import type { MysqldSnapshot } from "../mysqld/snapshot";
+
+const DIRTY_BYTES_QUERY = "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_bytes_dirty'";
+const INTERVAL_MS = 5_000;
+const QUERY_TIMEOUT_MS = 2_000;
+
+type UsageSample = Pick<MysqldSnapshot, "crowd" | "dirtyBytes">;
+
+export class MysqldUsageSampler {
+  last: UsageSample = {};
+  private sampledAt = -Infinity;
+
+  constructor(private readonly server: MysqldServer) {}
+
+  reset(): void {
+    this.last = {};
+    this.sampledAt = -Infinity;
+  }
+
+  /** @throws the server's error */
+  async sampleIfDue(): Promise<void> {
+    const now = performance.now();
+    if (now - this.sampledAt < INTERVAL_MS) return;
+    this.sampledAt = now;
+    const session = this.server.session("observe");
+    const sql = buildConnectionExhaustionQuery(await readAgentUsernames(this.server));
+    await this.server.readMembersPort("observe", QUERY_TIMEOUT_MS);
+    // If a user has switched the performance schema off, this stays unknown.
+    const crowd = await session
+      .query(sql, QUERY_TIMEOUT_MS)
+      .then(describeConnectionExhaustion, () => undefined);
+    const [dirty] = await session.query(DIRTY_BYTES_QUERY, QUERY_TIMEOUT_MS);
+    this.last = { crowd, dirtyBytes: Number(dirty?.["Value"] ?? 0) };
+  }
+}

@@ -1,0 +1,25 @@
+/** Detects that clients are being rejected because a connection limit has been reached. */
+import { escape } from "mysql2";
+import { NON_CLIENT_USERNAMES } from "./processlist";
+import type { SqlRow } from "../connections/session";
+
+/**
+ * Selects each account that has reached max_user_connections (ownConnections.ts), and a row with an empty
+ * name if the server has reached max_connections.
+ */
+export const buildConnectionExhaustionQuery = (
+  own: readonly string[],
+): string => `SELECT user who, current_connections used
+  FROM performance_schema.users WHERE user NOT IN (${[...own, ...NON_CLIENT_USERNAMES].map((name) => escape(name)).join(", ")})
+    AND @@global.max_user_connections > 0 AND current_connections >= @@global.max_user_connections
+  UNION ALL SELECT '' who, variable_value used FROM performance_schema.global_status
+  WHERE variable_name = 'Threads_connected' AND variable_value >= @@global.max_connections`;
+
+/** Returns undefined if connections are still available. */
+export function describeConnectionExhaustion(rows: readonly SqlRow[]): string | undefined {
+  if (rows.length === 0) return undefined;
+  const each = rows.map(
+    ({ who, used }) => `${String(used)} in use${who === "" ? " in total" : ` by user ${String(who)}`}`,
+  );
+  return `the connection limit has been reached (${each.join(", ")}), so new connections are rejected`;
+}

@@ -1,0 +1,121 @@
+/** A new primary enables scheduled events according to the states that its predecessor saved. */
+import { expect, test } from "vitest";
+import {
+  planScheduledEventChanges,
+  EVENT_BEING_ENABLED,
+  isEventSchedulerRequested,
+  type SavedEventState,
+  type ScheduledEvent,
+} from "./scheduledEvents";
+import { buildAlterEventSql, buildDeleteEventStateSql, buildSaveEventStateSql } from "../sql";
+
+const event: ScheduledEvent = {
+  schema: "app",
+  name: "purge",
+  definer: "app@%",
+  status: "REPLICA_SIDE_DISABLED",
+  altered: 100,
+  mayHaveRun: false,
+  charset: "utf8mb4",
+  collation: "utf8mb4_0900_ai_ci",
+};
+const note: SavedEventState = { schema: "app", name: "purge", enabled: true, altered: 100 };
+
+interface Case {
+  readonly name: string;
+  readonly event?: Partial<ScheduledEvent>;
+  /** `null` means that no state was saved. */
+  readonly note?: Partial<SavedEventState> | null;
+  readonly to?: "ENABLE" | "DISABLE";
+  readonly unknown?: true;
+}
+
+test.each<Case>([
+  { name: "is enabled if it was enabled on the former primary", to: "ENABLE" },
+  {
+    name: "is enabled from SLAVESIDE_DISABLED, the status up to MySQL 8.3",
+    event: { status: "SLAVESIDE_DISABLED" },
+    to: "ENABLE",
+  },
+  { name: "stays disabled if the user disabled it", note: { enabled: false } },
+  {
+    name: "is reported as unknown if it was altered after its state was saved",
+    note: { altered: 99 },
+    unknown: true,
+  },
+  { name: "is reported as unknown if no state was saved", note: null, unknown: true },
+  {
+    name: "is enabled if the former primary failed while enabling it",
+    note: { altered: EVENT_BEING_ENABLED },
+    to: "ENABLE",
+  },
+  {
+    name: "is reported as unknown if it is a one-time event that may have run",
+    event: { mayHaveRun: true },
+    unknown: true,
+  },
+  { name: "is left alone if it is already enabled", event: { status: "ENABLED" } },
+  {
+    name: "stays enabled if it was cloned enabled and has not run yet",
+    event: { status: "ENABLED", mayHaveRun: true },
+  },
+  {
+    name: "is disabled if it was cloned enabled and has since run",
+    event: { status: "ENABLED", mayHaveRun: true },
+    note: { enabled: false },
+    to: "DISABLE",
+  },
+  {
+    name: "is not altered if its name cannot be quoted safely in its character set",
+    event: { charset: "gbk", name: "中" },
+    note: { name: "中" },
+    unknown: true,
+  },
+])("a scheduled event on a new primary $name", (row) => {
+  const found = { ...event, ...row.event };
+  const changes = planScheduledEventChanges([found], row.note === null ? [] : [{ ...note, ...row.note }]);
+  expect(changes.alter).toEqual(row.to === undefined ? [] : [{ event: found, to: row.to }]);
+  expect(changes.unknown).toEqual(row.unknown ? [found] : []);
+});
+
+test("saves each change of a scheduled event's state exactly once", () => {
+  const running = { ...event, status: "ENABLED" };
+  const first = planScheduledEventChanges(
+    [running, { ...running, name: "off", status: "DISABLED" }],
+    [{ ...note, name: "gone" }],
+  );
+  expect(first.note).toEqual([note, { ...note, name: "off", enabled: false }]);
+  expect(first.forget).toEqual([{ ...note, name: "gone" }]);
+  expect(planScheduledEventChanges([running], [note])).toEqual({
+    note: [],
+    forget: [],
+    alter: [],
+    unknown: [],
+  });
+  // The state is saved first, because enabling the event alters it.
+  expect(planScheduledEventChanges([event], [note]).note).toEqual([
+    { ...note, altered: EVENT_BEING_ENABLED },
+  ]);
+});
+
+test("event statements keep the definer and character set, and escape names", () => {
+  const odd = { ...event, schema: "a`b", name: "it's", definer: "o'x@y@%" };
+  expect(buildAlterEventSql(odd, "ENABLE")).toEqual([
+    "SET character_set_client='utf8mb4', collation_connection='utf8mb4_0900_ai_ci'",
+    "ALTER DEFINER='o\\'x@y'@'%' EVENT `a``b`.`it's` ENABLE",
+  ]);
+  const noted = { ...note, name: "it's" };
+  expect([buildSaveEventStateSql(noted), buildDeleteEventStateSql(noted)]).toEqual([
+    "REPLACE INTO porpoise.event (`schema`, name, enabled, altered) VALUES ('app', 'it\\'s', 1, 100)",
+    "DELETE FROM porpoise.event WHERE `schema` = 'app' AND name = 'it\\'s'",
+  ]);
+});
+
+test.each([
+  { online: undefined, file: "", wanted: true },
+  { online: undefined, file: "[mysqld]\nloose-event-scheduler = OFF\n", wanted: false },
+  { online: "ON", file: "event_scheduler=OFF", wanted: true },
+  { online: "DISABLED", file: "", wanted: false },
+])("event_scheduler is $wanted with $online at run time and $file in my.cnf", ({ online, file, wanted }) => {
+  expect(isEventSchedulerRequested(online, file)).toBe(wanted);
+});

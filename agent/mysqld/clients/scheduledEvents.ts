@@ -1,0 +1,145 @@
+/**
+ * Decides which scheduled events (CREATE EVENT) a new primary enables.
+ *
+ * A replica stores every event as REPLICA_SIDE_DISABLED, including those that the user disabled, so a new
+ * primary cannot tell them apart. The primary therefore saves each event's state in a replicated table.
+ */
+import type { SqlRow } from "../connections/session";
+import { getMyCnfOption } from "../config/userOption";
+
+interface EventName {
+  readonly schema: string;
+  readonly name: string;
+}
+
+/** An event as in information_schema. */
+export interface ScheduledEvent extends EventName {
+  /** `user@host`. The user name may itself contain an @. */
+  readonly definer: string;
+  readonly status: string;
+  /** When it was last created or altered: Unix seconds, the same on every member. */
+  readonly altered: number;
+  /**
+   * This is a preserved one-time event whose time has passed. Only the server that was primary then knows
+   * whether it ran.
+   */
+  readonly mayHaveRun: boolean;
+  /**
+   * The character set of the session that created the event. The body is stored in it, and ALTER EVENT
+   * replaces it with that of the current session.
+   */
+  readonly charset: string;
+  readonly collation: string;
+}
+
+/** The state of an event as a primary saved it. */
+export interface SavedEventState extends EventName {
+  readonly enabled: boolean;
+  /**
+   * The event's alteration time when the state was saved. It is EVENT_BEING_ENABLED while an agent enables
+   * the event, because enabling changes that time.
+   */
+  readonly altered: number;
+}
+
+export const EVENT_BEING_ENABLED = 0;
+
+/** The states to save (`note`), the states to delete (`forget`) and the events to alter, in that order. */
+export interface ScheduledEventChanges {
+  readonly note: readonly SavedEventState[];
+  readonly forget: readonly SavedEventState[];
+  readonly alter: readonly { readonly event: ScheduledEvent; readonly to: "ENABLE" | "DISABLE" }[];
+  /**
+   * Events that stay disabled because their state is unknown, for example after an alteration just before the
+   * failover. An administrator has to decide.
+   */
+  readonly unknown: readonly ScheduledEvent[];
+}
+
+/** Compares a primary's events with the states that it or its predecessor saved. */
+export function planScheduledEventChanges(
+  events: readonly ScheduledEvent[],
+  savedStates: readonly SavedEventState[],
+): ScheduledEventChanges {
+  const savedByKey = new Map(savedStates.map((note) => [getEventKey(note), note]));
+  const existingKeys = new Set(events.map(getEventKey));
+  const found = events.map((event) => {
+    const before = savedByKey.get(getEventKey(event));
+    const to = chooseAlteration(event, before);
+    return { event, before, to, after: buildSavedState(event, to) };
+  });
+  return {
+    note: found.flatMap(({ before, after }) => (isSame(before, after) ? [] : [after])),
+    forget: savedStates.filter((note) => !existingKeys.has(getEventKey(note))),
+    alter: found.flatMap(({ event, to }) => (to === undefined ? [] : [{ event, to }])),
+    unknown: found.flatMap(({ event, before, to }) =>
+      isOffAsReplica(event) && to === undefined && !isSavedAsDisabled(event, before) ? [event] : [],
+    ),
+  };
+}
+
+const getEventKey = ({ schema, name }: EventName): string => JSON.stringify([schema, name]);
+
+/** The status is called SLAVESIDE_DISABLED up to MySQL 8.3. */
+const isOffAsReplica = ({ status }: ScheduledEvent): boolean => status.endsWith("SIDE_DISABLED");
+
+function chooseAlteration(
+  event: ScheduledEvent,
+  note: SavedEventState | undefined,
+): "ENABLE" | "DISABLE" | undefined {
+  if (note === undefined) return undefined;
+  const isCurrent = note.altered === event.altered || note.altered === EVENT_BEING_ENABLED;
+  if (!isSafeToName(event)) return undefined;
+  if (isOffAsReplica(event)) return isCurrent && note.enabled && !event.mayHaveRun ? "ENABLE" : undefined;
+  // The event was enabled when this member was cloned, but has since run on the primary.
+  const hasRun = event.status === "ENABLED" && event.mayHaveRun && isSavedAsDisabled(event, note);
+  return hasRun ? "DISABLE" : undefined;
+}
+
+/**
+ * ALTER EVENT is sent in the event's own character set. In one such as gbk, the bytes of a name could absorb
+ * the closing quote, and the rest of the name would run as SQL with the agent's privileges.
+ */
+const isSafeToName = ({ charset, schema, name, definer }: ScheduledEvent): boolean =>
+  charset.startsWith("utf8") || /^[ -~]*$/.test(schema + name + definer);
+
+const isSavedAsDisabled = ({ altered }: ScheduledEvent, note: SavedEventState | undefined): boolean =>
+  note !== undefined && !note.enabled && note.altered === altered;
+
+/** Returns the state that the next primary needs if this one fails now. */
+function buildSavedState(
+  { schema, name, status, altered }: ScheduledEvent,
+  to: "ENABLE" | "DISABLE" | undefined,
+): SavedEventState {
+  if (to === "ENABLE") return { schema, name, enabled: true, altered: EVENT_BEING_ENABLED };
+  return { schema, name, enabled: status === "ENABLED" && to === undefined, altered };
+}
+
+const isSame = (a: SavedEventState | undefined, b: SavedEventState): boolean =>
+  a?.enabled === b.enabled && a.altered === b.altered;
+
+export function parseScheduledEventRow(row: SqlRow): ScheduledEvent {
+  const text = (name: string): string => String(row[name]);
+  const [altered, mayHaveRun] = [Number(row["altered"]), Number(row["mayHaveRun"]) === 1];
+  return {
+    schema: text("schema"),
+    name: text("name"),
+    definer: text("definer"),
+    status: text("status"),
+    altered,
+    mayHaveRun,
+    charset: text("charset"),
+    collation: text("collation"),
+  };
+}
+
+export function parseSavedEventStateRow(row: SqlRow): SavedEventState {
+  const of = { schema: String(row["schema"]), name: String(row["name"]) };
+  return { ...of, enabled: Number(row["enabled"]) === 1, altered: Number(row["altered"]) };
+}
+
+/** The value last set at run time takes precedence, then my.cnf, then MySQL's default. */
+export function isEventSchedulerRequested(online: string | undefined, userConfig: string): boolean {
+  const requested = online ?? getMyCnfOption(userConfig, "event_scheduler") ?? "ON";
+  return !/^(off|0|disabled|false)$/i.test(requested.trim());
+}

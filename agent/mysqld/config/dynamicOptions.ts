@@ -1,0 +1,109 @@
+/**
+ * Sets the options that mysqld accepts without a restart. One option can limit another: innodb_io_capacity is
+ * capped at the current innodb_io_capacity_max. Rejected options are therefore retried after all the others.
+ */
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { getMysqlErrorNumber, type MysqlSession } from "../connections/session";
+import { buildSetGlobalSql } from "../sql";
+import type { DynamicOptionValues } from "./resetOptions";
+
+const QUERY_TIMEOUT_MS = 5_000;
+/**
+ * The warning for a capped value ("innodb_io_capacity cannot be set higher than …"). The statement still
+ * succeeds.
+ */
+const ER_WRONG_ARGUMENTS = 1210;
+
+export interface SetDynamicOptionsResult {
+  /** MySQL's error for each option whose value it rejected. */
+  readonly refused: Readonly<Record<string, string>>;
+  /** The error for each option that could not be sent or got no response. */
+  readonly unanswered: Readonly<Record<string, string>>;
+}
+
+type Mysqld = Pick<MysqlSession, "query">;
+
+/** Sets the options in order. Stops and returns undefined if newer options supersede them. Never rejects. */
+export async function setDynamicMysqlOptions(
+  session: Mysqld,
+  config: DynamicOptionValues,
+  isWanted = (): boolean => true,
+): Promise<SetDynamicOptionsResult | undefined> {
+  const first = await setEach(session, { options: Object.keys(config), config, isWanted });
+  // A default can be capped by another option too, and without an error.
+  const defaults = Object.keys(config).filter((option) => config[option] === undefined);
+  const options = new Set([...defaults, ...Object.keys(first.refused), ...Object.keys(first.unanswered)]);
+  const second = await setEach(session, { options: [...options], config, isWanted });
+  const refused = { ...second.refused, ...(await reloadTlsIfNeeded(session, config)) };
+  return isWanted() ? { ...second, refused } : undefined;
+}
+
+/** mysqld reads these options only when it loads its certificates. */
+const TLS_OPTION = /^(tls_|ssl_)/;
+
+async function reloadTlsIfNeeded(
+  session: Mysqld,
+  config: DynamicOptionValues,
+): Promise<Readonly<Record<string, string>>> {
+  const [option] = Object.keys(config).filter((name) => TLS_OPTION.test(name));
+  if (option === undefined) return {};
+  try {
+    await session.query("ALTER INSTANCE RELOAD TLS", QUERY_TIMEOUT_MS);
+    await syncAdminTlsVersion(session);
+    return {};
+  } catch (error) {
+    return { [option]: getErrorMessage(error) };
+  }
+}
+
+/** The administrative interface has a TLS context of its own, which ignores `tls_version`. */
+async function syncAdminTlsVersion(session: Mysqld): Promise<void> {
+  const [row] = await session.query("SELECT @@global.admin_address address", QUERY_TIMEOUT_MS);
+  if (!row?.["address"]) return;
+  await session.query("SET GLOBAL admin_tls_version = @@global.tls_version", QUERY_TIMEOUT_MS);
+  await session.query("ALTER INSTANCE RELOAD TLS FOR CHANNEL mysql_admin", QUERY_TIMEOUT_MS);
+}
+
+interface DesiredOptions {
+  readonly options: readonly string[];
+  readonly config: DynamicOptionValues;
+  readonly isWanted: () => boolean;
+}
+
+async function setEach(
+  session: Mysqld,
+  { options, config, isWanted }: DesiredOptions,
+): Promise<SetDynamicOptionsResult> {
+  const refused: Record<string, string> = {};
+  const unanswered: Record<string, string> = {};
+  for (const option of options) {
+    if (!isWanted()) break;
+    try {
+      const why = await setOne(session, option, config[option]);
+      if (why !== undefined) refused[option] = why;
+    } catch (error) {
+      (getMysqlErrorNumber(error) === undefined ? unanswered : refused)[option] = getErrorMessage(error);
+    }
+  }
+  return { refused, unanswered };
+}
+
+/** Returns MySQL's warning if it substituted another value. @throws as `query` */
+async function setOne(
+  session: Mysqld,
+  option: string,
+  value: string | undefined,
+): Promise<string | undefined> {
+  const [statement] = buildSetGlobalSql({ [option]: value });
+  if (statement === undefined) return undefined;
+  const [result] = await session.query(statement, QUERY_TIMEOUT_MS);
+  if (value === undefined || !result?.["warningStatus"]) return undefined;
+  const warnings = await session.query("SHOW WARNINGS", QUERY_TIMEOUT_MS);
+  const capWarnings = warnings
+    .filter(({ Code }) => Number(Code) === ER_WRONG_ARGUMENTS)
+    .map(({ Message }) => String(Message));
+  if (capWarnings.length === 0) return undefined;
+  const [row] = await session.query(`SELECT @@global.${option} v`, QUERY_TIMEOUT_MS);
+  // If the value was applied, the warning was only advice.
+  return Number(row?.["v"]) === Number(value) ? undefined : capWarnings.join(" ");
+}

@@ -1,0 +1,193 @@
+/** Keeps mysqld's dynamic options at their desired values, and resets those that are no longer specified. */
+import { getErrorMessage } from "../../../utils/errorMessage";
+import type { DynamicOptionsStatus } from "../../../api/wire/memberStatus";
+import { toSetGlobalValue } from "../../../api/plan/effectiveOptions";
+import { MYSQL_OPTION_DEFAULTS, selectDynamicOptionDefaults } from "./config";
+import { computeDirtyPageOptions } from "./dirtyPages";
+import {
+  describeInitConnectFailures,
+  buildInitConnectFailuresQuery,
+  omitInvalidInitConnect,
+} from "./initConnect";
+import { readStartupUserConfig } from "./lastGoodOptions";
+import { setDynamicMysqlOptions } from "./dynamicOptions";
+import { computeConnectionLimits } from "../connections/ownConnections";
+import { RedoChecksumEnforcer, omitRedoChecksumOption } from "./redoChecksums";
+import type { MysqldServer } from "../server";
+import type { MysqlSession } from "../connections/session";
+import { isOptionSetAsLoose, queryOptionsToReset, type DynamicOptionValues } from "./resetOptions";
+
+const MAX_BINLOG_SIZE = "max_binlog_size";
+/** In microseconds. */
+const COMMIT_DELAY = "binlog_group_commit_sync_delay";
+
+/** How often the agent checks for logins that init_connect has aborted. */
+const LOGIN_CHECK_INTERVAL_MS = 10_000;
+/** The retry delay for options that got no response. */
+const UNANSWERED_RETRY_MS = 10_000;
+/**
+ * The retry delay for rejected options. For example, a buffer pool that is being resized rejects a new size.
+ */
+const REFUSED_RETRY_MS = 60_000;
+
+type RunInActionQueue = (what: string, work: (session: MysqlSession) => Promise<void>) => void;
+
+export class DynamicOptionManager {
+  /** The desired options. Undefined until they have been received. */
+  private online: Readonly<Record<string, string>> | undefined;
+  private logBytes: string | undefined;
+  private result: DynamicOptionsStatus | undefined;
+  private retryTimer: NodeJS.Timeout | undefined;
+  /** Serialises the runs, because a late statement from one run would undo the next. */
+  private setting: Promise<void> = Promise.resolve();
+  /** Dirty pages are being flushed because mysqld will be stopped. */
+  private flushing = false;
+  /** Overrides the user's commit delay while writes are throttled. */
+  private throttleOptions: Readonly<Record<string, string>> = {};
+  private readonly redo: RedoChecksumEnforcer;
+  /** Describes the logins that `init_connect` has aborted. */
+  private loginFailure: string | undefined;
+  /** The current `init_connect` value, and since when it has been set, in Unix milliseconds. */
+  private initConnect: { readonly run: string | undefined; readonly since: number } | undefined;
+
+  constructor(
+    private readonly server: MysqldServer,
+    private readonly runInActionQueue: RunInActionQueue,
+  ) {
+    this.redo = new RedoChecksumEnforcer(server, () => this.set({ again: true }));
+    setInterval(() => void this.checkLoginFailures(), LOGIN_CHECK_INTERVAL_MS).unref();
+  }
+
+  /** Options that were rejected at startup are reported only once the dynamic ones have a result. */
+  get status(): DynamicOptionsStatus | undefined {
+    const { result, server, loginFailure: keptOut } = this;
+    if (result?.refused === undefined) return result;
+    const logins = keptOut !== undefined && { init_connect: keptOut };
+    return { ...result, refused: { ...server.refusedOptions, ...logins, ...result.refused } };
+  }
+
+  setDesired({ max_binlog_size: logBytes, ...online }: Readonly<Record<string, string>>): void {
+    this.logBytes = logBytes;
+    this.online = omitRedoChecksumOption(online);
+    this.set();
+  }
+
+  /** Queues a run with the latest desired options. `status` is pending meanwhile, unless this is a retry. */
+  set({ again = false } = {}): void {
+    this.setMaxBinlogSize();
+    if (!again && this.server.runningPid !== undefined) this.result = { pending: true };
+    const run = (): Promise<void> => this.server.logins.withHoldSuspended(() => this.setNow());
+    this.setting = this.setting.then(run).catch((error: unknown) => {
+      this.server.options.log("failed to set the MySQL options", { error: getErrorMessage(error) });
+      this.scheduleRetry(UNANSWERED_RETRY_MS);
+    });
+  }
+
+  /** Flushes dirty pages as fast as the disk allows, or returns to the user's settings. */
+  setFlushing(flushing: boolean): void {
+    if (flushing === this.flushing) return;
+    this.flushing = flushing;
+    this.setSubset(computeDirtyPageOptions(this.online ?? {}, flushing));
+  }
+
+  /**
+   * Never lowers the user's own delay. A restarted agent resets it along with all other unspecified options.
+   */
+  throttleCommits(delayMs: number | undefined): void {
+    const micros = Math.round((delayMs ?? 0) * 1_000);
+    const delay = micros > Number(this.online?.[COMMIT_DELAY] ?? 0) ? String(micros) : undefined;
+    if (delay === this.throttleOptions[COMMIT_DELAY]) return;
+    this.throttleOptions = delay === undefined ? {} : { [COMMIT_DELAY]: delay };
+    this.setSubset({ [COMMIT_DELAY]: delay ?? this.online?.[COMMIT_DELAY] });
+  }
+
+  private setSubset(options: DynamicOptionValues): void {
+    if (this.server.runningPid === undefined) return; // They are set with the rest after the start.
+    this.setting = this.setting.then(async () => {
+      // Use a session that is already open. While clients are reconnecting to a server that has just closed
+      // to them, a new login would delay one of them.
+      const outcome = await setDynamicMysqlOptions(this.server.session("observe"), options);
+      if (Object.keys(outcome?.unanswered ?? {}).length > 0) this.scheduleRetry(UNANSWERED_RETRY_MS);
+    });
+  }
+
+  /**
+   * This runs in the action queue, because setting the option during START REPLICA makes mysqld hang
+   * permanently and stop accepting connections (MySQL 9.7.4).
+   */
+  private setMaxBinlogSize(): void {
+    const { server, online } = this;
+    if (online === undefined || server.runningPid === undefined) return;
+    this.runInActionQueue("failed to set max_binlog_size", async (session) => {
+      if (this.logBytes === undefined && isOptionSetAsLoose(await this.readStartupConfig(), MAX_BINLOG_SIZE))
+        return;
+      const bytes = toSetGlobalValue(this.logBytes ?? MYSQL_OPTION_DEFAULTS[MAX_BINLOG_SIZE] ?? "");
+      const { present } = await session.row(`SELECT @@global.${MAX_BINLOG_SIZE} present`);
+      if (String(present) !== bytes) await session.query(`SET GLOBAL ${MAX_BINLOG_SIZE}=${Number(bytes)}`);
+    });
+  }
+
+  private async setNow(): Promise<void> {
+    const { online, server } = this;
+    clearTimeout(this.retryTimer);
+    if (server.runningPid === undefined) return;
+    const redoErrors = await this.redo.enable();
+    const session = server.session("online");
+    const wanted = {
+      ...selectDynamicOptionDefaults(await server.userConfig()),
+      ...online,
+      ...computeConnectionLimits(online ?? {}),
+      ...computeDirtyPageOptions(online ?? {}, this.flushing || this.redo.isFlushing),
+      ...this.throttleOptions,
+    };
+    const logins = await omitInvalidInitConnect(server.session("login"), wanted);
+    const resets = online === undefined ? {} : await this.findOptionsToReset(session, wanted);
+    const isWanted = (): boolean => online === this.online;
+    const outcome = await setDynamicMysqlOptions(session, { ...resets.options, ...logins.options }, isWanted);
+    if (outcome === undefined) return; // A run with newer options is queued.
+    const run = logins.options["init_connect"];
+    if (this.initConnect?.run !== run) this.initConnect = { run, since: Date.now() };
+    const refused = { ...outcome.refused, ...logins.refused };
+    const unanswered = { ...outcome.unanswered, ...redoErrors, ...resets.unanswered };
+    const isPending = Object.keys(unanswered).length > 0;
+    this.result = { refused, ...(online && { takesBack: true }), ...(isPending && { pending: true }) };
+    if (!isPending && Object.keys(refused).length === 0) return;
+    server.options.log("failed to set some MySQL options", { refused, unanswered });
+    this.scheduleRetry(isPending ? UNANSWERED_RETRY_MS : REFUSED_RETRY_MS);
+  }
+
+  private scheduleRetry(ms: number): void {
+    clearTimeout(this.retryTimer);
+    this.retryTimer = setTimeout(() => this.set({ again: true }), ms).unref();
+  }
+
+  private async checkLoginFailures(): Promise<void> {
+    const { run = "", since = 0 } = this.initConnect ?? {};
+    const isRun = run !== "" && this.server.runningPid !== undefined;
+    const rows = isRun
+      ? this.server.session("login").query(buildInitConnectFailuresQuery(since), LOGIN_CHECK_INTERVAL_MS)
+      : [];
+    this.loginFailure = describeInitConnectFailures(await Promise.resolve(rows).catch(() => []));
+  }
+
+  /** Returns the reset values of options that are no longer specified. Never rejects. */
+  private async findOptionsToReset(
+    session: MysqlSession,
+    wanted: DynamicOptionValues,
+  ): Promise<{
+    readonly options?: DynamicOptionValues;
+    readonly unanswered?: Readonly<Record<string, string>>;
+  }> {
+    try {
+      return {
+        options: await queryOptionsToReset(session, { wanted, started: await this.readStartupConfig() }),
+      };
+    } catch (error) {
+      return { unanswered: { "options taken back": getErrorMessage(error) } };
+    }
+  }
+
+  private async readStartupConfig(): Promise<string> {
+    return (await readStartupUserConfig(this.server.configFile).catch(() => undefined)) ?? "";
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * A dedicated port for traffic between members. If port 3306 presents a certificate from a shared CA, anyone
+ * with another certificate from that CA could impersonate a member. Such a cluster therefore replicates and
+ * clones through MySQL's administrative interface, which presents the cluster's own certificate and trusts
+ * only the cluster's CA.
+ */
+import { escape } from "mysql2";
+import type { MysqlCredentials, ManagedMysqldOptions } from "../options";
+import type { SqlRow, MysqlSession } from "./session";
+import { getMyCnfOption } from "../config/userOption";
+
+/**
+ * The controller requests the port with this option in the user's part of my.cnf
+ * (api/plan/effectiveOptions.ts).
+ */
+const PORT_OPTION = "admin_port";
+/** Required to log in on the administrative interface. It does not bypass the fence. */
+export const REPLICATION_PORT_PRIVILEGE = "SERVICE_CONNECTION_ADMIN";
+
+export const hasDedicatedReplicationPort = (userConfig: string): boolean =>
+  getMyCnfOption(userConfig, PORT_OPTION) !== undefined;
+
+/** `directory` is where a TLS Secret is mounted. */
+export const buildTlsFileOptions = (directory: string): Readonly<Record<string, string>> => ({
+  ssl_ca: `${directory}/ca.crt`,
+  ssl_cert: `${directory}/tls.crt`,
+  ssl_key: `${directory}/tls.key`,
+});
+
+/** The administrative interface binds to a single address and accepts no wildcard. */
+export function buildReplicationPortOptions(
+  userConfig: string,
+  { address, paths }: Pick<ManagedMysqldOptions, "address" | "paths">,
+): Readonly<Record<string, string>> {
+  const port = getMyCnfOption(userConfig, PORT_OPTION);
+  if (port === undefined || paths.agentTls === undefined) return {};
+  const files = Object.entries(buildTlsFileOptions(paths.agentTls)).map(([name, file]) => [
+    `admin_${name}`,
+    file,
+  ]);
+  const versions = getMyCnfOption(userConfig, "tls_version");
+  return {
+    admin_address: address,
+    [PORT_OPTION]: port,
+    ...(versions !== undefined && { admin_tls_version: versions }),
+    ...(Object.fromEntries(files) as Record<string, string>),
+  };
+}
+
+export const buildReplicationPortGrantSql = ({ username }: MysqlCredentials): string =>
+  `GRANT ${REPLICATION_PORT_PRIVILEGE} ON *.* TO ${escape(username)}@'%'`;
+
+const buildPortQuery = (username: string): string =>
+  `SELECT @@global.port port, @@global.admin_address address, @@global.admin_port entrance, EXISTS(SELECT 1 FROM mysql.global_grants WHERE user = ${escape(username)} AND host = '%' AND priv = '${REPLICATION_PORT_PRIVILEGE}') admitted`;
+
+/**
+ * Returns the port on which other members can connect. That is the client port until the privilege for the
+ * dedicated port has been replicated from the primary.
+ */
+export async function queryReplicationPort(
+  session: MysqlSession,
+  { username }: MysqlCredentials,
+  limitMs?: number,
+): Promise<number> {
+  return selectReplicationPort(await session.row(buildPortQuery(username), limitMs));
+}
+
+export const selectReplicationPort = ({ port, address, entrance, admitted }: SqlRow): number =>
+  Number(address !== null && Number(admitted) === 1 ? entrance : port);

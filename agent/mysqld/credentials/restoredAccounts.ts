@@ -1,0 +1,83 @@
+/**
+ * Resets the managed accounts after a restore. A backup contains the passwords of the source cluster's
+ * Secrets, which must not give access to the new cluster. Accounts that users created are left unchanged.
+ */
+import { escape } from "mysql2";
+import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
+import { IS_REMOTE_ROOT_SQL } from "../../../api/mysql/initialData";
+import { formatAccountList } from "./accountPolicies";
+import type { AccountSecrets } from "../options";
+import { findReservedNamesInSecrets, omitSecretsWithReservedNames } from "./secretNames";
+import type { SqlRow } from "../connections/session";
+import {
+  buildAppAccountSql,
+  listAgentAccounts,
+  getReplicationAccount,
+  buildRootAccountSql,
+  buildSetPasswordSql,
+  listAgentUsernames,
+} from "../sql";
+
+/** Selects the agent and root accounts, under the names that the source cluster's Secrets gave them. */
+export const SOURCE_CLUSTER_ACCOUNTS_QUERY = `SELECT user user, host host, ${IS_REMOTE_ROOT_SQL} remote FROM mysql.user WHERE ${IS_REMOTE_ROOT_SQL} OR user IN (SELECT SUBSTRING(name, LOCATE(':', name) + 1) FROM porpoise.account WHERE name LIKE 'root:%' OR name LIKE 'system:%')`;
+
+/**
+ * Sets the passwords from the current Secrets and discards secondary passwords. Administrators that only the
+ * source cluster had are locked, not dropped, because they may be the definer of views and procedures.
+ * `former` is the result of SOURCE_CLUSTER_ACCOUNTS_QUERY.
+ */
+export function buildResetRestoredAccountsSql(
+  secrets: AccountSecrets,
+  rootHosts: readonly string[],
+  former: readonly SqlRow[],
+): string[] {
+  // Without the digests the primary provisions all accounts again.
+  return [...resetAccounts(secrets, rootHosts, former), "DELETE FROM porpoise.account"];
+}
+
+/**
+ * The part of `buildResetRestoredAccountsSql` that one member of a running cluster can do alone. It changes
+ * no replicated row. Once a primary has provisioned the accounts, their passwords and remote root are already
+ * correct.
+ */
+export function buildRepairRestoredAccountsSql(
+  secrets: AccountSecrets,
+  rootHosts: readonly string[],
+  { former, isProvisioned }: { readonly former: readonly SqlRow[]; readonly isProvisioned: boolean },
+): string[] {
+  if (!isProvisioned) return resetAccounts(secrets, rootHosts, former);
+  return lockAccounts(
+    former.filter((account) => account["user"] !== LINK_USERNAME && !isInSecrets(account, secrets)),
+  );
+}
+
+function isInSecrets({ user }: SqlRow, secrets: AccountSecrets): boolean {
+  const { root, app } = omitSecretsWithReservedNames(secrets, findReservedNamesInSecrets(secrets));
+  return [...listAgentUsernames(secrets), root?.username, app?.username].includes(String(user));
+}
+
+const lockAccounts = (accounts: readonly SqlRow[]): string[] =>
+  accounts.length === 0 ? [] : [`ALTER USER ${formatAccountList(accounts)} ACCOUNT LOCK`];
+
+function resetAccounts(
+  secrets: AccountSecrets,
+  rootHosts: readonly string[],
+  former: readonly SqlRow[],
+): string[] {
+  const { root, app } = omitSecretsWithReservedNames(secrets, findReservedNamesInSecrets(secrets));
+  // If this cluster also allows remote root logins, the primary unlocks that account again.
+  const obsolete = former.filter(
+    (account) => Number(account["remote"]) === 1 || !isInSecrets(account, secrets),
+  );
+  const own = listAgentAccounts(secrets).accounts.map(
+    ({ username, host }) => `${escape(username)}@${escape(host)} DISCARD OLD PASSWORD`,
+  );
+  return [
+    buildSetPasswordSql(secrets.system, "localhost"),
+    buildSetPasswordSql(getReplicationAccount(secrets), "%"),
+    `ALTER USER ${own.join(", ")}`,
+    ...lockAccounts(obsolete),
+    ...(root === undefined ? [] : buildRootAccountSql(root, rootHosts)),
+    ...(app === undefined ? [] : buildAppAccountSql(app)),
+  ];
+}

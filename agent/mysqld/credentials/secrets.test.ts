@@ -1,0 +1,55 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import type { AccountSecrets } from "../options";
+import { readAccountSecrets, trackPreviousPasswords } from "./secrets";
+
+const system = (password: string, username = "porpoise"): AccountSecrets["system"] => ({
+  username,
+  password,
+});
+
+test("keeps the names of the agent accounts and tracks each account's previous password separately", async () => {
+  const read: AccountSecrets[] = [
+    { system: system("1") },
+    { system: system("1") },
+    { system: system("2", "another"), replication: { username: "r", password: "1" } },
+    { system: system("2"), replication: { username: "r", password: "2" } },
+  ];
+  const secrets = trackPreviousPasswords(() => Promise.resolve(read.shift() ?? { system: system("2") }));
+  const replication = (password: string) => ({ username: "porpoise_repl", password });
+  const first = { system: system("1"), replication: replication("1") };
+  expect([await secrets(), await secrets()]).toEqual([first, first]);
+  const changed = { ...system("2"), previousPassword: "1" };
+  expect(await secrets()).toEqual({ system: changed, replication: replication("1") });
+  const both = { system: changed, replication: { ...replication("2"), previousPassword: "1" } };
+  expect([await secrets(), await secrets()]).toEqual([both, both]);
+});
+
+test("reads root and application passwords byte for byte, and trims names and agent passwords", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "porpoise-secrets-"));
+  const files = {
+    "system/username": "porpoise\n",
+    "system/password": "own\n",
+    "root/username": "root\n",
+    "root/password": "secret0",
+    "app/username": "app\n",
+    "app/password": "secret1\n",
+    "app/database": "app\n",
+  };
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
+  }
+  try {
+    expect(await readAccountSecrets(directory)).toEqual({
+      system: { username: "porpoise", password: "own" },
+      replication: undefined,
+      root: { username: "root", password: "secret0" },
+      app: { username: "app", password: "secret1\n", database: "app" },
+    });
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+});

@@ -1,0 +1,101 @@
+/**
+ * Reads credentials as the kubelet mounts them: one directory per Secret and one file per key. They can be
+ * rotated.
+ *
+ * The root and application passwords are used byte for byte, because an application that reads the same
+ * Secret also gets any trailing newline from `echo`. Names and the agents' own passwords are trimmed, in
+ * every release.
+ */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import type { MysqlCredentials, AccountSecrets } from "../options";
+import { getReplicationAccount } from "../sql";
+
+/** @throws Error if the `system` Secret is missing. The root and application Secrets are optional. */
+export async function readAccountSecrets(directory: string): Promise<AccountSecrets> {
+  const [system, replication, root, app, database] = await Promise.all([
+    readAccount(join(directory, "system")),
+    readAccount(join(directory, "system"), "repl-"),
+    readAccount(join(directory, "root"), "", readRawKey),
+    readAccount(join(directory, "app"), "", readRawKey),
+    readTrimmedKey(join(directory, "app"), "database"),
+  ]);
+  if (system === undefined)
+    throw new Error(
+      `the system Secret is not mounted at ${join(directory, "system")}, or has no username or password`,
+    );
+  return {
+    system,
+    replication,
+    root,
+    app: app === undefined || database === undefined ? undefined : { ...app, database },
+  };
+}
+
+const REFRESH_INTERVAL_MS = 5_000;
+
+/**
+ * Caches the Secrets, because an election would otherwise read nine files six times on busy CPUs. The first
+ * call reads them. If a refresh fails, the cached values are kept. @throws as `readAccountSecrets`
+ */
+export function createCachedSecretsReader(
+  directory: string,
+  everyMs = REFRESH_INTERVAL_MS,
+): () => Promise<AccountSecrets> {
+  let cached: Promise<AccountSecrets> | undefined;
+  const read = async (): Promise<AccountSecrets> => {
+    const secrets = await readAccountSecrets(directory);
+    if (isDeepStrictEqual(secrets, await cached)) return secrets;
+    // A read during an update can mix old and new files. The next refresh sees only the new ones.
+    if (isDeepStrictEqual(secrets, await readAccountSecrets(directory))) cached = Promise.resolve(secrets);
+    return secrets;
+  };
+  setInterval(() => void read().catch(() => undefined), everyMs).unref();
+  return () => cached ?? read();
+}
+
+/**
+ * Adds the previous passwords of the agents' accounts. Members see a changed Secret up to minutes apart, and
+ * only the previous passwords work until the primary has applied it. User names stay as first read, because
+ * the accounts are created once and a fence exempts them by name.
+ */
+export function trackPreviousPasswords(read: () => Promise<AccountSecrets>): () => Promise<AccountSecrets> {
+  const [system, replication] = [createPasswordTracker(), createPasswordTracker()];
+  return async () => {
+    const secrets = await read();
+    return {
+      ...secrets,
+      system: system(secrets.system),
+      replication: replication(getReplicationAccount(secrets)),
+    };
+  };
+}
+
+function createPasswordTracker(): (account: MysqlCredentials) => MysqlCredentials {
+  let known: MysqlCredentials | undefined;
+  return ({ username, password }) => {
+    if (known === undefined) known = { username, password };
+    else if (password !== known.password) known = { ...known, password, previousPassword: known.password };
+    return known;
+  };
+}
+
+async function readAccount(
+  directory: string,
+  prefix = "",
+  readPassword = readTrimmedKey,
+): Promise<MysqlCredentials | undefined> {
+  const [username, password] = await Promise.all([
+    readTrimmedKey(directory, `${prefix}username`),
+    readPassword(directory, `${prefix}password`),
+  ]);
+  return username === undefined || password === undefined ? undefined : { username, password };
+}
+
+const readRawKey = (directory: string, name: string): Promise<string | undefined> =>
+  readFile(join(directory, name), "utf8").catch(() => undefined);
+
+async function readTrimmedKey(directory: string, name: string): Promise<string | undefined> {
+  return (await readRawKey(directory, name))?.trim();
+}

@@ -1,0 +1,81 @@
+/** The startup step that gives restored data the accounts and passwords of this cluster. */
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { compareAccountDigests, buildAccountDigestsQuery } from "./accountDigests";
+import { isMysqlTablespaceUnencrypted } from "../storage/encryptData";
+import {
+  deletePreservedAccounts,
+  loadPreservedAccountsSql,
+  getPreservedAccountsPath,
+} from "./preservedAccounts";
+import {
+  buildResetRestoredAccountsSql,
+  SOURCE_CLUSTER_ACCOUNTS_QUERY,
+  buildRepairRestoredAccountsSql,
+} from "./restoredAccounts";
+import type { MysqldServer } from "../server";
+import { runUnloggedOnFencedServer } from "../connections/unlogged";
+
+/** Whether the volume's record says that the data still have the accounts of a backup. */
+export const hasAccountsFromBackup = ({ options: { host } }: MysqldServer): boolean =>
+  host.restored || host.host.oldAccounts === true;
+
+/** @param hasServed the cluster has already used these data. @throws the server's error */
+export async function takeOverRestoredAccounts(server: MysqldServer, hasServed: boolean): Promise<void> {
+  const { host, paths } = server.options;
+  if (!hasAccountsFromBackup(server)) {
+    if (hasServed && server.keyring && (await isMysqlTablespaceUnencrypted(server.session("control"))))
+      await repairSkippedTakeOver(server);
+    return;
+  }
+  await (hasServed ? repairSkippedTakeOver(server) : replaceAccounts(server));
+  await deletePreservedAccounts(paths);
+  const { oldAccounts, ...record } = host.host;
+  if (oldAccounts) await host.saveHost(record);
+}
+
+/** Runs on the first member only. The others copy the result with the data. */
+async function replaceAccounts(server: MysqldServer): Promise<void> {
+  const { secrets, rootHosts, log } = server.options;
+  await applyPreservedAccounts(server);
+  const former = await server.session("control").query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
+  await runUnloggedOnFencedServer(server, buildResetRestoredAccountsSql(await secrets(), rootHosts, former));
+  log("applied this cluster's accounts to the restored data", { former });
+}
+
+/** Runs after an in-place restore. Skipping it would bring back dropped accounts and replaced passwords. */
+async function applyPreservedAccounts(server: MysqldServer): Promise<void> {
+  const { secrets, paths } = server.options;
+  const query = (statement: string) => server.session("control").query(statement);
+  try {
+    const statements = await loadPreservedAccountsSql({
+      query,
+      secrets: await secrets(),
+      datadir: paths.datadir,
+    });
+    if (statements.length > 0) await runUnloggedOnFencedServer(server, statements);
+  } catch (cause) {
+    const remedy = `To start with the accounts of the backup instead, delete ${getPreservedAccountsPath(paths)} in the pod`;
+    throw new Error(`${getErrorMessage(cause)}. ${remedy}`, { cause });
+  }
+}
+
+/**
+ * An earlier release opened the data without this step. Accounts kept from before an in-place restore are
+ * not applied now: that would undo later changes, on this member only.
+ */
+async function repairSkippedTakeOver(server: MysqldServer): Promise<void> {
+  const { rootHosts, log } = server.options;
+  const secrets = await server.options.secrets();
+  const session = server.session("control");
+  const agent = { name: `system:${secrets.system.username}`, content: secrets.system.password };
+  const isProvisioned =
+    (await compareAccountDigests(await session.query(buildAccountDigestsQuery(agent)), agent)) !== "missing";
+  const former = await session.query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
+  await runUnloggedOnFencedServer(
+    server,
+    buildRepairRestoredAccountsSql(secrets, rootHosts, { former, isProvisioned }),
+  );
+  log("repaired the administrative accounts after an incomplete startup; review the other accounts", {
+    former,
+  });
+}

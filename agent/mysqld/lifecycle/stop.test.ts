@@ -1,0 +1,154 @@
+/**
+ * Tests the order in which mysqld is stopped and its logs are synced.
+ * test/process/long/failover/podTermination.test.ts uses real servers.
+ */
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { MysqldServer } from "../server";
+import { stopMysqld } from "./stop";
+
+let datadir: string;
+beforeEach(async () => {
+  datadir = await mkdtemp(join(tmpdir(), "stop-"));
+  await mkdir(join(datadir, "#innodb_redo"));
+  await writeFile(join(datadir, "binlog.000001"), "");
+});
+afterEach(() => rm(datadir, { recursive: true }));
+
+const CLOSED = { ro: 1, offline: 1 };
+const HOST = { bootId: "boot", relaxed: true, running: true };
+
+interface Mysqld {
+  /** The response to the query that checks whether mysqld is fenced. */
+  readonly look?: () => Promise<object>;
+  /** How long it takes to stop. */
+  readonly stopMs?: number;
+  readonly stopApplying?: (did: string[]) => Promise<unknown>;
+  readonly host?: typeof HOST;
+  /** mysqld has already exited. */
+  readonly isGone?: true;
+  readonly isNewPod?: boolean;
+}
+
+/** Stops a fake mysqld. `did` lists the steps taken and the states saved. */
+async function stop(
+  { look, stopMs = 0, host = HOST, isGone, isNewPod, stopApplying }: Mysqld,
+  limitMs = 2_000,
+) {
+  const did: string[] = [];
+  const ended: (() => void)[] = [];
+  const end = (how: string): void => {
+    did.push(how);
+    for (const each of ended.splice(0)) each();
+  };
+  const store = {
+    host,
+    mustHaveData: true,
+    saveHost(next: typeof HOST) {
+      did.push(`noted: ${["relaxed", "running"].filter((flag) => next[flag as "running"]).join(" ") || "-"}`);
+      store.host = next;
+      return Promise.resolve();
+    },
+  };
+  const server = {
+    options: { host: store, paths: { datadir }, log: () => undefined },
+    currentHost: { bootId: "boot", isNewPod },
+    limits: { readOnlyMs: 200 },
+    hasServed: true,
+    runningPid: isGone ? undefined : 7,
+    readProcessState: () => Promise.resolve({ pid: isGone ? undefined : 7 }),
+    nextExit: () => ({ exit: new Promise<void>((resolve) => ended.push(resolve)), forget: () => undefined }),
+    kill: () => Promise.resolve(end("killed")),
+    waitUntilExited: () => Promise.resolve(),
+    waitForKilledStatements: () => Promise.resolve(),
+    closeSessions: () => undefined,
+    processlist: () => Promise.resolve([]),
+    session: () => ({
+      row: look ?? (() => Promise.resolve(CLOSED)),
+      batch: (statements: readonly string[]) => {
+        did.push(...statements.filter((sql) => sql.startsWith("FLUSH")));
+        return Promise.resolve([]);
+      },
+    }),
+    supervisor: {
+      request: () => {
+        did.push("SIGTERM");
+        setTimeout(() => end("ended"), stopMs).unref();
+        return Promise.resolve();
+      },
+    },
+  };
+  const endFollow = () => Promise.resolve();
+  const stopped = stopMysqld(server as unknown as MysqldServer, {
+    clean: true,
+    limitMs,
+    endFollow,
+    stopApplying: async () => void (await stopApplying?.(did)),
+  });
+  return { did, end, stopped };
+}
+
+const FLUSHES = ["FLUSH BINARY LOGS", "FLUSH LOCAL ENGINE LOGS"];
+
+test("syncs a replica's logs before asking mysqld to stop", async () => {
+  const { did, stopped } = await stop({});
+  await stopped;
+  expect(did).toEqual([...FLUSHES, "noted: running", "SIGTERM", "ended", "noted: -"]);
+});
+
+test.each([
+  ["succeeds", () => Promise.resolve()],
+  ["fails", () => Promise.reject(new Error("lost"))],
+  ["hangs", () => new Promise(() => undefined)],
+])("stops the applier last, and sends SIGTERM when that %s", async (_, outcome) => {
+  const stopApplying = (did: string[]) => {
+    did.push("STOP REPLICA");
+    return outcome();
+  };
+  const { did, stopped } = await stop({ stopApplying }, 4_000);
+  await stopped;
+  expect(did).toEqual([...FLUSHES, "noted: running", "STOP REPLICA", "SIGTERM", "ended", "noted: -"]);
+});
+
+test("stops a former primary without flushing, because it is already durable", async () => {
+  const { did, stopped } = await stop({ host: { ...HOST, relaxed: false } });
+  await stopped;
+  expect(did).toEqual(["SIGTERM", "ended", "noted: -"]);
+});
+
+test("kills a mysqld that does not stop in time, and syncs what it wrote", async () => {
+  const { did, stopped } = await stop({ stopMs: 60_000 }, 500);
+  await stopped;
+  expect(did).toEqual([...FLUSHES, "noted: running", "SIGTERM", "killed", "noted: -"]);
+});
+
+test("neither kills nor signals a mysqld that is already shutting down", async () => {
+  const refused = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" });
+  const { did, end, stopped } = await stop({ look: () => Promise.reject(refused) });
+  setTimeout(() => end("ended"), 100);
+  await stopped;
+  expect(did).toEqual(["ended", "noted: relaxed"]);
+});
+
+test("immediately kills a mysqld that is writable or unresponsive", async () => {
+  const open = await stop({ look: () => Promise.resolve({ ro: 0, offline: 0 }) });
+  await open.stopped;
+  expect(open.did).toEqual(["killed", "noted: relaxed"]);
+  const silent = await stop({ look: () => Promise.reject(new Error("no answer within 1000 ms")) });
+  await silent.stopped;
+  expect(silent.did).toEqual(["killed", "noted: relaxed"]);
+});
+
+test("does not record as durable what mysqld wrote in another pod or before a reboot", async () => {
+  const { did, stopped } = await stop({ host: { ...HOST, bootId: "another" }, isGone: true });
+  await stopped;
+  expect(did).toEqual([]);
+  const newPod = await stop({ isNewPod: true, isGone: true });
+  await newPod.stopped;
+  expect(newPod.did).toEqual([]);
+  const here = await stop({ isGone: true });
+  await here.stopped;
+  expect(here.did).toEqual(["noted: relaxed"]);
+});

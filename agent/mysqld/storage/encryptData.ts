@@ -1,0 +1,180 @@
+/**
+ * Ensures that all data on an encrypted member is encrypted, with the most recently requested keys, before
+ * any client can connect. A new data directory is initialised without a keyring, and a restored one may
+ * contain unencrypted user tables.
+ */
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { escapeId } from "mysql2";
+import { pathExists } from "../../../utils/pathExists";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { SET_SESSION_OPTIONS_SQL } from "../connections/connect";
+import { redactMysqlError, type MysqldServer } from "../server";
+import { isStatementRejected, type MysqlSession } from "../connections/session";
+import { readTablespaceEncryption } from "./tablespaces";
+import { runUnloggedOnFencedServer, withBinlogDisabled } from "../connections/unlogged";
+
+const IS_PLAIN =
+  "SELECT 1 FROM information_schema.innodb_tablespaces WHERE name = 'mysql' AND encryption = 'N'";
+
+/** Every release encrypts the `mysql` tablespace after the tables. */
+export const isMysqlTablespaceUnencrypted = async (session: MysqlSession): Promise<boolean> =>
+  (await session.query(IS_PLAIN)).length > 0;
+
+/**
+ * This table exists until all data are encrypted. Its rows name the read-only databases that are writable
+ * meanwhile, so that a retry makes them read-only again.
+ */
+const MARKER_TABLE = "porpoise.read_only_database";
+const MARKER_EXISTS_QUERY =
+  "SELECT 1 FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name = 'read_only_database'";
+const WRITE_MARKER = [
+  `CREATE TABLE IF NOT EXISTS ${MARKER_TABLE} (name VARCHAR(64) COLLATE utf8mb4_bin PRIMARY KEY)`,
+  `INSERT IGNORE INTO ${MARKER_TABLE} SELECT schema_name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'`,
+];
+
+/** Each query returns a `name` column. The query for tables also returns `db`. */
+const UNENCRYPTED_QUERIES = {
+  readOnly: `SELECT name name FROM ${MARKER_TABLE} WHERE CAST(name AS BINARY) IN (SELECT CAST(schema_name AS BINARY) FROM information_schema.schemata)`,
+  databases:
+    "SELECT schema_name name FROM information_schema.schemata WHERE default_encryption = 'NO' AND schema_name NOT IN ('mysql', 'information_schema', 'performance_schema')",
+  tablespaces:
+    "SELECT name name FROM information_schema.innodb_tablespaces WHERE space_type = 'General' AND encryption = 'N' AND name <> 'mysql'",
+  tables:
+    "SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND engine = 'InnoDB' AND (table_schema <> 'mysql' OR CAST(CONCAT('mysql/', table_name) AS BINARY) IN (SELECT CAST(name AS BINARY) FROM information_schema.innodb_tablespaces)) AND create_options NOT LIKE '%ENCRYPTION=''Y''%'",
+  /** Tables in the system tablespace, which cannot be encrypted. Their names use the file name encoding. */
+  shared:
+    "SELECT name name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'",
+} as const;
+
+interface UnencryptedObject {
+  readonly name: string;
+  /** Set only for a table. */
+  readonly db?: string;
+}
+
+export type UnencryptedDatabaseObjects = Readonly<
+  Record<keyof typeof UNENCRYPTED_QUERIES, readonly UnencryptedObject[]>
+>;
+
+/**
+ * Encrypts everything that MySQL can encrypt, and checks the result in the tablespaces. After one complete
+ * run it does nothing, so a table that root later creates with ENCRYPTION='N' stays as it is.
+ *
+ * @param hasServed the cluster already serves these data. A table that cannot be encrypted is then reported
+ * and does not keep the member closed, because only an open cluster lets the user correct it.
+ * @throws Error naming what is still in plain text; the server's error
+ */
+export async function encryptExistingData(server: MysqldServer, hasServed: boolean): Promise<void> {
+  const session = server.session("control");
+  if (
+    !(await isMysqlTablespaceUnencrypted(session)) &&
+    (await session.query(MARKER_EXISTS_QUERY)).length === 0
+  )
+    return;
+  const [rejected] = await withBinlogDisabled(server, () => alterPlainData(server, session));
+  server.encryptionError = rejected;
+  server.tablespaces = await readTablespaceEncryption(session);
+  const { plain, examples } = server.tablespaces;
+  if (plain === 0 && rejected === undefined)
+    return runUnloggedOnFencedServer(server, [`DROP TABLE ${MARKER_TABLE}`]);
+  const problem = rejected ?? `some tablespaces are still unencrypted (${examples.join(", ")})`;
+  const override = join(dirname(server.options.paths.datadir), "allow-plain-tables");
+  if (!hasServed && !(await pathExists(override)))
+    throw new Error(
+      `${problem}. Fix the cause, or create the file ${override} in the pod to start with unencrypted tables`,
+    );
+  await rm(override, { force: true });
+  server.options.log("some data could not be encrypted; the next start tries again", { plain, problem });
+}
+
+/** @returns the statements that MySQL rejected, each with its error */
+async function alterPlainData(server: MysqldServer, session: MysqlSession): Promise<string[]> {
+  await session.batch([...RELAX_CHECKS, ...WRITE_MARKER]);
+  const data = await findUnencryptedObjects(session);
+  const setReadOnly = async (value: 0 | 1): Promise<void> => {
+    for (const database of data.readOnly)
+      await session.query(`ALTER DATABASE ${quoteName(database)} READ ONLY=${value}`);
+  };
+  const statements = buildEncryptionStatements(data);
+  server.options.log("encrypting the existing data", { statements: statements.length });
+  const rejected: string[] = [];
+  await setReadOnly(0);
+  for (const statement of statements)
+    // The session may have reconnected after an error, and a logged statement would be an errant transaction.
+    await session.batch(["SET SESSION sql_log_bin=0", statement]).catch((error: unknown) => {
+      const text = `${statement}: ${redactMysqlError(getErrorMessage(error))}`;
+      if (!isStatementRejected(error)) throw new Error(text, { cause: error });
+      rejected.push(text);
+    });
+  await session.query("SET SESSION sql_log_bin=0");
+  await setReadOnly(1);
+  await session.batch([`DELETE FROM ${MARKER_TABLE}`, ...RESTORE_CHECKS]);
+  return rejected;
+}
+
+/**
+ * Switches to the master key that the keyring prepared before the launch.
+ * @throws KeyringUnavailableError
+ */
+export async function rotateMasterKey(server: MysqldServer): Promise<void> {
+  const { keyring } = server;
+  if (keyring === undefined || !(await keyring.isRotationPending())) return;
+  await runUnloggedOnFencedServer(server, ["ALTER INSTANCE ROTATE INNODB MASTER KEY"]);
+  await keyring.markRotated();
+  server.options.log("rotated the InnoDB master key", { ...keyring.state });
+}
+
+async function findUnencryptedObjects(session: MysqlSession): Promise<UnencryptedDatabaseObjects> {
+  const read = async (what: keyof typeof UNENCRYPTED_QUERIES): Promise<readonly UnencryptedObject[]> =>
+    (await session.query(UNENCRYPTED_QUERIES[what])).map(({ name, db }) => ({
+      name: String(name),
+      ...(db !== undefined && { db: String(db) }),
+    }));
+  const [readOnly, databases] = [await read("readOnly"), await read("databases")];
+  const [tablespaces, tables] = [await read("tablespaces"), await read("tables")];
+  return { readOnly, databases, tablespaces, tables, shared: await read("shared") };
+}
+
+/**
+ * Encryption rebuilds a table, and MySQL would refuse to create some existing tables today: those without a
+ * primary key, with zero dates, with rows that are too long, or with a foreign key to a non-unique index.
+ * A prepared XA transaction holds its locks for as long as the member is closed, hence the timeout.
+ */
+const RELAX_CHECKS = [
+  "SET SESSION sql_mode='', sql_require_primary_key=OFF, innodb_strict_mode=OFF, foreign_key_checks=OFF",
+  "SET SESSION lock_wait_timeout=60 /*!80400 , restrict_fk_on_non_standard_key=OFF */",
+];
+const RESTORE_CHECKS = [
+  "SET SESSION sql_require_primary_key=DEFAULT, innodb_strict_mode=DEFAULT, foreign_key_checks=DEFAULT /*!80400 , restrict_fk_on_non_standard_key=DEFAULT */",
+  SET_SESSION_OPTIONS_SQL,
+];
+
+const quoteName = ({ db, name }: UnencryptedObject): string =>
+  [db, name].flatMap((one) => (one === undefined ? [] : escapeId(one, true))).join(".");
+
+/**
+ * MySQL encodes special characters in file names. It is harmless if the pattern also matches another table.
+ */
+function buildFileNamePattern({ db = "", name }: UnencryptedObject): RegExp {
+  const encode = (text: string): string => text.replace(/\W/gu, "@([0-9a-f]{4}|[0-9A-Za-z]{2})");
+  return new RegExp(`^${encode(db)}/${encode(name)}$`);
+}
+
+export function buildEncryptionStatements({
+  databases,
+  tablespaces,
+  tables,
+  shared,
+}: UnencryptedDatabaseObjects): string[] {
+  const tablespaceClause = (table: UnencryptedObject): string =>
+    shared.some(({ name }) => buildFileNamePattern(table).test(name))
+      ? " TABLESPACE=innodb_file_per_table"
+      : "";
+  return [
+    ...databases.map((one) => `ALTER DATABASE ${quoteName(one)} ENCRYPTION='Y'`),
+    ...tablespaces.map((one) => `ALTER TABLESPACE ${quoteName(one)} ENCRYPTION='Y'`),
+    ...tables.map((one) => `ALTER TABLE ${quoteName(one)}${tablespaceClause(one)} ENCRYPTION='Y'`),
+    "ALTER TABLESPACE mysql ENCRYPTION='Y'",
+  ];
+}

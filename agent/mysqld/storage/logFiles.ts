@@ -1,0 +1,33 @@
+/** Flushes or deletes the log files that a replica writes without flushing (protocol.md, Power loss). */
+import { readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { fsyncPath } from "../../../utils/fsyncPath";
+
+/** Lists the binary logs and relay logs with their index files. */
+const listReplicationLogs = async (datadir: string): Promise<string[]> =>
+  (await readdir(datadir))
+    .filter((name) => /^(binlog\.|relay(-.+)?\.)/.test(name) && !/\.ib[du]$/.test(name))
+    .map((name) => join(datadir, name));
+
+/** InnoDB can recover its other files from the redo log after a power loss. */
+export async function syncLogs(datadir: string): Promise<void> {
+  const redo = join(datadir, "#innodb_redo");
+  const redoFiles = ((await readdir(redo).catch(ignoreMissing)) ?? []).map((name) => join(redo, name));
+  for (const path of [...(await listReplicationLogs(datadir)), ...redoFiles, redo, datadir])
+    await fsyncPath(path).catch(ignoreMissing);
+}
+
+/** mysqld may have removed a file meanwhile; nothing is lost by that. */
+function ignoreMissing(error: unknown): undefined {
+  if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+  throw error;
+}
+
+/**
+ * After a power loss the binary log may be ahead of InnoDB, and mysqld would permanently record its GTIDs as
+ * executed. It may also be behind, and readers would find a hole in it. mysqld must be stopped.
+ */
+export async function deleteReplicationLogs(datadir: string): Promise<void> {
+  for (const path of await listReplicationLogs(datadir)) await rm(path, { force: true });
+  await fsyncPath(datadir);
+}

@@ -1,0 +1,169 @@
+/**
+ * Limits the temporary files of large sorts and transactions. They are on the data volume, because on the
+ * node's disk they could get the pod evicted. mysqld does not limit them, and a full volume stops all
+ * commits. They may therefore use only as much space as remains free; a statement that exceeds that is
+ * killed.
+ */
+import { readdir, readFile, readlink, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { pollOnSharedTimer } from "../../runtime/pollTimer";
+import { sleep } from "../../runtime/sleep";
+import { readFreeDiskBytes } from "../../store/diskFull";
+import { getMysqldTmpdir } from "../config/config";
+import type { MysqldServer } from "../server";
+import { selectClientSessions, parseProcesslistRow } from "../clients/processlist";
+import { readAgentUsernames } from "../clients/gate";
+
+/** The next check is due before a disk this fast could fill a quarter of the free space, and within 2 s. */
+const MAX_BYTES_PER_MS = 2 ** 20;
+const MAX_CHECK_INTERVAL_MS = 2_000;
+/** The pauses between the samples that show which sessions are writing. A slow writer needs several. */
+const SAMPLE_PAUSES_MS = [100, 200, 400, 800, 1_500, 2_000, 2_000, 2_000];
+/** Less growth identifies no session, because ordinary commits write as much to the binary log. */
+const MIN_GROWTH_BYTES = 2 ** 20;
+/**
+ * Measuring the temporary files takes milliseconds, so it is done only after free space drops by this much.
+ */
+const STEP_BYTES = 64 * 2 ** 20;
+const BLOCK_BYTES = 512;
+const QUERY_TIMEOUT_MS = 2_000;
+
+type BytesByConnection = ReadonlyMap<number, number>;
+
+export interface TemporarySpaceSample {
+  /** The total size of all temporary files and tablespaces. */
+  readonly bytes: number;
+  /** The bytes that each client's thread has written since it started. */
+  readonly written: BytesByConnection;
+  /** Size of each client's temporary tables: the space is freed when it disconnects, not before. */
+  readonly held: BytesByConnection;
+}
+
+/** The query or connection to kill in order to free the space. */
+export interface SessionKillTarget {
+  readonly id: number;
+  readonly end: "QUERY" | "CONNECTION";
+}
+
+/**
+ * Selects a session that holds more than half of the temporary space, or that causes more than half of its
+ * growth. Returns undefined if none dominates or nothing is growing: a large but idle transaction does no
+ * further harm.
+ */
+export function selectTemporarySpaceOffender(
+  before: TemporarySpaceSample,
+  after: TemporarySpaceSample,
+): SessionKillTarget | undefined {
+  const [holder] = [...after.held].map(([id, bytes]) => ({ id, bytes })).sort((a, b) => b.bytes - a.bytes);
+  if (holder !== undefined && holder.bytes > after.bytes / 2) return { id: holder.id, end: "CONNECTION" };
+  const growth = after.bytes - before.bytes;
+  if (growth < MIN_GROWTH_BYTES) return undefined;
+  // The counters include writes to other files, so the best match is chosen instead of the busiest session.
+  const [writer] = [...after.written]
+    .map(([id, bytes]) => ({ id, bytes: bytes - (before.written.get(id) ?? bytes) }))
+    .filter(({ bytes }) => bytes > growth / 2)
+    .sort((a, b) => Math.abs(a.bytes - growth) - Math.abs(b.bytes - growth));
+  return writer && { id: writer.id, end: "QUERY" };
+}
+
+/** Enforces the limit for as long as the agent runs. Errors are logged. */
+export function limitTemporaryFiles(server: MysqldServer): void {
+  let seenFree = 0;
+  let busy = false;
+  let dueAt = 0;
+  const check = async (): Promise<void> => {
+    const { runningPid: pid, options } = server;
+    if (pid === undefined) return;
+    // The data directory is on the same volume, but may be missing while mysqld initialises it.
+    const free = await readFreeDiskBytes(getMysqldTmpdir(options.paths));
+    dueAt = performance.now() + Math.min(MAX_CHECK_INTERVAL_MS, free / 4 / MAX_BYTES_PER_MS);
+    if (free > seenFree - STEP_BYTES) {
+      seenFree = Math.max(seenFree, free);
+      return;
+    }
+    seenFree = free;
+    if ((await measureTemporaryBytes(server, pid)) > free) await killOffender(server, pid);
+  };
+  pollOnSharedTimer(() => {
+    if (busy || performance.now() < dueAt) return;
+    busy = true;
+    void check()
+      .catch((error: unknown) =>
+        server.options.log("failed to check the size of mysqld's temporary files", {
+          error: getErrorMessage(error),
+        }),
+      )
+      .finally(() => (busy = false));
+  });
+}
+
+async function killOffender(server: MysqldServer, pid: number): Promise<void> {
+  const before = await takeSample(server, pid);
+  for (const pauseMs of SAMPLE_PAUSES_MS) {
+    await sleep(pauseMs);
+    const after = await takeSample(server, pid);
+    if (after.bytes < before.bytes - STEP_BYTES) return; // The space has been released.
+    const found = selectTemporarySpaceOffender(before, after);
+    if (found === undefined) continue;
+    await server.session("spill").query(`KILL ${found.end} ${found.id}`, QUERY_TIMEOUT_MS);
+    const message =
+      "killed a statement because temporary files were using more space than is left on the data volume";
+    server.options.log(message, { connection: found.id, bytes: after.bytes });
+    return;
+  }
+}
+
+const THREADS =
+  "SELECT processlist_id Id, thread_os_id thread, processlist_user User, processlist_command Command FROM performance_schema.threads WHERE processlist_id IS NOT NULL";
+const TABLESPACES =
+  "SELECT id id, SUM(size) size FROM information_schema.innodb_session_temp_tablespaces WHERE id > 0 GROUP BY id";
+
+async function takeSample(server: MysqldServer, pid: number): Promise<TemporarySpaceSample> {
+  const own = await readAgentUsernames(server);
+  const [threads = [], spaces = []] = await server
+    .session("spill")
+    .batch([THREADS, TABLESPACES], QUERY_TIMEOUT_MS);
+  const clientIds = new Set(selectClientSessions(threads.map(parseProcesslistRow), own).map(({ id }) => id));
+  const written = threads.map(
+    async (row) => [Number(row["Id"]), await readBytesWritten(pid, row["thread"])] as const,
+  );
+  const held = spaces.map((row) => [Number(row["id"]), Number(row["size"])] as const);
+  const ofClients = (all: readonly (readonly [number, number])[]): BytesByConnection =>
+    new Map(all.filter(([id]) => clientIds.has(id)));
+  return {
+    written: ofClients(await Promise.all(written)),
+    held: ofClients(held),
+    bytes: await measureTemporaryBytes(server, pid),
+  };
+}
+
+async function readBytesWritten(pid: number, thread: unknown): Promise<number> {
+  const text = await readFile(`/proc/${pid}/task/${String(thread)}/io`, "utf8").catch(() => "");
+  return Number(/^wchar: (\d+)$/m.exec(text)?.[1] ?? 0);
+}
+
+async function measureTemporaryBytes({ options: { paths } }: MysqldServer, pid: number): Promise<number> {
+  const directory = `${getMysqldTmpdir(paths)}/`;
+  // mysqld deletes such a file as soon as it has opened it, so only its open files show it.
+  const isSpilled = async (file: string): Promise<boolean> =>
+    (await readlink(file).catch(() => "")).startsWith(directory);
+  const [files, tablespaces] = await Promise.all([
+    measureDirectory(`/proc/${pid}/fd`, isSpilled),
+    measureDirectory(join(paths.datadir, "#innodb_temp")),
+  ]);
+  return files + tablespaces;
+}
+
+async function measureDirectory(
+  folder: string,
+  counts: (file: string) => Promise<boolean> = () => Promise.resolve(true),
+): Promise<number> {
+  const names = await readdir(folder).catch(() => []);
+  const sizes = names.map(async (name) => {
+    const file = join(folder, name);
+    if (!(await counts(file))) return 0;
+    return ((await stat(file).catch(() => undefined))?.blocks ?? 0) * BLOCK_BYTES;
+  });
+  return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
+}

@@ -1,0 +1,245 @@
+/**
+ * A cluster is bootstrapped only once, when all members are present and empty and the intent states that it
+ * has never been initialised (protocol.md, Membership). The first voter in the intent creates the
+ * configuration, and the others accept it only while they have none. Any member with the configuration
+ * returns it in response to a voter's `hello`, so a lost message does no harm.
+ */
+import { getInstanceName } from "../../../api/kinds/names";
+import { computeRequiredAcks } from "./eligibleMembers";
+import { reconcileFollowerMysqld } from "./recovery";
+import { isClusterSuperseded, joinReplacementCluster } from "./quorumLoss";
+import { onClusterStopping } from "./transfer";
+import { computeRemovedVoters } from "./stopAcknowledging";
+import { isNewerConfig, findLastBarrierTerm } from "./logComparison";
+import {
+  chainSteps,
+  withDeadlines,
+  addMessageEnvelope,
+  createFollowerRole,
+  isVoter,
+  trackNonVoter,
+  persistState,
+  isEqualAsJson,
+  buildSendAction,
+  withoutActions,
+  listVoters,
+} from "./state";
+import { resetElectionTimer, scheduleImmediateElection } from "./term";
+import type {
+  RaftAction,
+  BootstrapMessage,
+  RaftConfiguration,
+  RaftEvent,
+  HelloMessage,
+  RaftStepInput,
+  MemberId,
+  RaftState,
+  RaftStepResult,
+  IntendedMember,
+} from "./types";
+
+/** An older `hello` does not prove that its sender is still present. */
+const MAX_HELLO_AGE_MS = 5_000;
+
+export function onIntentReceived(
+  state: RaftState,
+  event: Extract<RaftEvent, { type: "intent" }>,
+  input: RaftStepInput,
+): RaftStepResult {
+  const { clusterId, members, initialised, tuning, stopped, rebuildDiverged, restored, zones, lossy } = event;
+  // This intent predates a recovery that the controller does not know about yet.
+  if (state.durable.former.includes(clusterId)) return withoutActions({ ...state, tuning });
+  const since = isEqualAsJson(members, state.intent?.members) ? state.intent?.since : input.now;
+  const intent = {
+    clusterId,
+    members,
+    initialised,
+    since,
+    ...(stopped === true && { stopped }),
+    ...(rebuildDiverged === true && { rebuildDiverged }),
+    ...(restored === true && { restored }),
+    ...(zones && { zones }),
+    ...(lossy && { lossy }),
+  };
+  const withIntent = (current: RaftState): RaftState => ({ ...current, tuning, intent });
+  return chainSteps(
+    isClusterSuperseded(state, event)
+      ? joinReplacementCluster(state, clusterId, input)
+      : withoutActions(state),
+    (current) =>
+      mustSendHello(current) ? onHelloTimer(withIntent(current), input) : withoutActions(withIntent(current)),
+    (current) => (stopped === true ? onClusterStopping(current, input) : withoutActions(current)),
+  );
+}
+
+/**
+ * A member without a configuration sends `hello` immediately. So does a restarted learner, which knows no
+ * leader to wait for.
+ */
+const mustSendHello = (state: RaftState): boolean =>
+  state.durable.config === undefined || (!isVoter(state) && state.deadlines.hello === undefined);
+
+/**
+ * A member outside the configuration announces itself, either to bootstrap a cluster or to become a learner
+ * of the next leader.
+ */
+export function onHelloTimer(state: RaftState, input: RaftStepInput): RaftStepResult {
+  const { intent, durable, tuning } = state;
+  if (isVoter(state) || intent === undefined)
+    return withoutActions(withDeadlines(state, { hello: undefined }));
+  const message = addMessageEnvelope(state, {
+    type: "hello",
+    empty: isEmpty(state),
+    dataless: state.dataless,
+  });
+  const own = getInstanceName(durable.memberId);
+  const others = intent.members.filter(({ name }) => name !== own);
+  const sends = others.map(({ name: to }): RaftAction => ({
+    do: "sendByName",
+    to,
+    message: { ...message, clusterId: intent.clusterId },
+  }));
+  return chainSteps([withDeadlines(state, { hello: input.now + 2 * tuning.heartbeatMs }), sends], (current) =>
+    tryBootstrap(current, input),
+  );
+}
+
+const isEmpty = ({ dataless, mysqld, received }: RaftState): boolean =>
+  dataless || (mysqld === "running" && received === "");
+
+export function onHelloMessage(
+  state: RaftState,
+  { from, empty, dataless }: HelloMessage,
+  input: RaftStepInput,
+): RaftStepResult {
+  const { config } = state.durable;
+  if (config === undefined) {
+    const hellos = {
+      ...state.hellos,
+      [getInstanceName(from)]: { id: from, empty, dataless, at: input.now },
+    };
+    return tryBootstrap({ ...state, hellos }, input);
+  }
+  if (config.voters.includes(from))
+    return [state, [buildSendAction(state, from, { type: "bootstrap", config })]];
+  return withoutActions(state.role.role === "leader" ? trackNonVoter(state, from, dataless) : state);
+}
+
+function tryBootstrap(state: RaftState, input: RaftStepInput): RaftStepResult {
+  const { intent, durable } = state;
+  if (intent === undefined || intent.initialised || durable.config !== undefined)
+    return withoutActions(state);
+  const wanted = intent.members.filter(({ role }) => role !== "learner");
+  const founder = wanted.find(({ role }) => role === "voter");
+  if (founder?.name !== getInstanceName(durable.memberId)) return withoutActions(state);
+  if (state.restored === true) return bootstrapFromBackup(state, intent.clusterId, input);
+  if (intent.restored === true || !isEmpty(state)) return withoutActions(state);
+  const present = wanted.flatMap((one) => findEmptyMember(state, one, input) ?? []);
+  if (present.length !== wanted.length) return withoutActions(state);
+  const voters = present.map(({ id }) => id);
+  const witnesses = present.flatMap(({ id, role }) => (role === "witness" ? [id] : []));
+  const config = buildInitialConfig(intent, voters, witnesses);
+  return chainSteps(adoptInitialConfig(state, intent.clusterId, config, input), (current) => [
+    current,
+    listVoters(current)
+      .filter((id) => id !== durable.memberId)
+      .map((to) => buildSendAction(current, to, { type: "bootstrap", config })),
+  ]);
+}
+
+/**
+ * With restored data, the first member forms the cluster alone, because two empty voters could otherwise
+ * elect an empty leader. It must not use the backup's cluster ID: the barriers of the first terms would
+ * already be in the data, and MySQL skips a known GTID and returns OK (I5).
+ */
+function bootstrapFromBackup(state: RaftState, clusterId: string, input: RaftStepInput): RaftStepResult {
+  if (state.mysqld !== "running" || findLastBarrierTerm(state.received, clusterId) > 0)
+    return withoutActions(state);
+  const voters = [state.durable.memberId];
+  return adoptInitialConfig(state, clusterId, buildInitialConfig(state.intent, voters, []), input);
+}
+
+function buildInitialConfig(
+  intent: RaftState["intent"],
+  voters: readonly MemberId[],
+  witnesses: readonly MemberId[],
+): RaftConfiguration {
+  const mode = intent?.lossy && { lossy: true };
+  return {
+    term: 1,
+    version: 1,
+    voters,
+    witnesses,
+    k: computeRequiredAcks({ voters, witnesses, ...mode }),
+    ...mode,
+  };
+}
+
+/** Returns the member if it has reported that it is present, empty and of the intended kind. */
+function findEmptyMember(
+  state: RaftState,
+  { name, role }: IntendedMember,
+  { now }: RaftStepInput,
+): { readonly id: MemberId; readonly role: IntendedMember["role"] } | undefined {
+  const { memberId } = state.durable;
+  if (name === getInstanceName(memberId))
+    return state.dataless === (role === "witness") ? { id: memberId, role } : undefined;
+  const hello = state.hellos[name];
+  if (hello === undefined || !hello.empty || hello.dataless !== (role === "witness")) return undefined;
+  return now - hello.at < MAX_HELLO_AGE_MS ? { id: hello.id, role } : undefined;
+}
+
+export function onBootstrapMessage(
+  state: RaftState,
+  { clusterId, config }: BootstrapMessage,
+  input: RaftStepInput,
+): RaftStepResult {
+  const { durable, intent } = state;
+  if (durable.config !== undefined) return adoptNewerConfig(state, clusterId, config, input);
+  const includesSelf = intent?.clusterId === clusterId && config.voters.includes(durable.memberId);
+  if (!includesSelf || !isEmpty(state)) return withoutActions(state);
+  return adoptInitialConfig(state, clusterId, config, input);
+}
+
+/**
+ * Adopts a newer configuration from any member. It may show that this member, or every voter that it knew,
+ * was removed. It may also show that a leader added this member and failed before notifying it, in which case
+ * its vote may be needed. A candidate withdraws, because its votes would be requested under one configuration
+ * and counted under another.
+ */
+export function adoptNewerConfig(
+  state: RaftState,
+  clusterId: string,
+  config: RaftConfiguration,
+  input: RaftStepInput,
+): RaftStepResult {
+  const { durable, role } = state;
+  const isNewer = clusterId === durable.clusterId && isNewerConfig(config, durable.config);
+  if (!isNewer || role.role === "leader") return withoutActions(state);
+  const isCandidate = role.role === "preCandidate" || role.role === "candidate";
+  return chainSteps(
+    persistState(state, { config, left: computeRemovedVoters(durable, config) }),
+    (current) => {
+      const next = isCandidate
+        ? scheduleImmediateElection({ ...current, role: createFollowerRole() }, input)
+        : current;
+      return withoutActions(withDeadlines(next, { hello: isVoter(next) ? undefined : input.now }));
+    },
+  );
+}
+
+function adoptInitialConfig(
+  state: RaftState,
+  clusterId: string,
+  config: RaftConfiguration,
+  input: RaftStepInput,
+): RaftStepResult {
+  return chainSteps(
+    persistState({ ...state, hellos: {} }, { clusterId, config }),
+    (current) =>
+      withoutActions(
+        isVoter(current) ? resetElectionTimer(withDeadlines(current, { hello: undefined }), input) : current,
+      ),
+    (current) => reconcileFollowerMysqld(current, input),
+  );
+}

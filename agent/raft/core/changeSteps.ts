@@ -1,0 +1,126 @@
+/** The individual steps of a configuration change. */
+import { computeBackoffMs } from "../../../utils/backoff";
+import { buildLeaseAction, isSoleVoter, renewLease, sendHeartbeats } from "./sendHeartbeats";
+import { containsGtidText, buildMarkerGtid } from "./logComparison";
+import { chainSteps, persistState, withoutActions, startMysqldAction } from "./state";
+import type {
+  ConfigurationChange,
+  RaftConfiguration,
+  RaftStepInput,
+  LeaderRole,
+  MemberId,
+  PeerProgress,
+  RaftState,
+  RaftStepResult,
+} from "./types";
+
+/** The delay before an abandoned addition is retried. */
+const ADDITION_BACKOFF = { initialMs: 2_000, maxMs: 60_000 } as const;
+
+/**
+ * Counts the members in `ids` that report having the change's marker. This uses reports, not
+ * acknowledgements. An abstaining member counts, as its acknowledgements do, because it lost only older data.
+ */
+export function countMarkerHolders(
+  { role, durable }: RaftState,
+  { marker }: ConfigurationChange,
+  ids: readonly MemberId[],
+): number {
+  if (role.role !== "leader" || marker === undefined) return 0;
+  const holds = (peer: PeerProgress | undefined): boolean =>
+    peer !== undefined && peer.receiving === durable.term && containsGtidText(peer.received, marker);
+  return ids.filter((id) => holds(role.peers[id])).length;
+}
+
+/** Persists the configuration and immediately sends it to all members. */
+export function installConfiguration(
+  state: RaftState,
+  config: RaftConfiguration,
+  input: RaftStepInput,
+  left = state.durable.left,
+): RaftStepResult {
+  return chainSteps(
+    renewLease(state, input),
+    (current) => switchWatchdogLease(current, config),
+    (current) => persistState(current, { config, left }),
+    (current) => sendHeartbeats(current, input),
+  );
+}
+
+/**
+ * The watchdog must enforce the lease again before a second voter joins (I7). It is suspended before the
+ * second voter's removal is written, because no reply renews the lease during that write. This is safe even
+ * if the write is lost: one of two voters cannot be elected without the other.
+ */
+function switchWatchdogLease(state: RaftState, config: RaftConfiguration): RaftStepResult {
+  const { role, writable } = state;
+  const next: RaftState = { ...state, durable: { ...state.durable, config } };
+  if (role.role !== "leader" || !writable || isSoleVoter(state) === isSoleVoter(next))
+    return withoutActions(state);
+  return [state, [buildLeaseAction(next, role.leaseUntil)]];
+}
+
+export function writeChangeMarker(
+  state: RaftState,
+  change: ConfigurationChange,
+  input: RaftStepInput,
+): RaftStepResult {
+  const { role, durable } = state;
+  if (role.role !== "leader") return withoutActions(state);
+  const markers = role.markers + 1;
+  const marker = buildMarkerGtid(durable.clusterId, durable.term, markers);
+  const marking = role.marking + 1;
+  const next: RaftState = { ...state, role: { ...role, markers, marking, change: { ...change, marker } } };
+  return chainSteps(
+    [next, [startMysqldAction(next, { verb: "mark", to: durable.memberId, marker })]],
+    (current) => sendHeartbeats(current, input),
+  );
+}
+
+export function setRequiredAcks(state: RaftState, k: number): RaftStepResult {
+  const { role } = state;
+  if (role.role !== "leader") return withoutActions(state);
+  return [
+    { ...state, role: { ...role, acks: undefined } },
+    [startMysqldAction(state, { verb: "setAcks", k })],
+  ];
+}
+
+export function enterChangeStage(state: RaftState, change: ConfigurationChange): RaftStepResult {
+  return state.role.role === "leader"
+    ? withoutActions({ ...state, role: { ...state.role, change } })
+    : withoutActions(state);
+}
+
+export const finishConfigChange = (state: RaftState): RaftStepResult =>
+  withoutActions(withoutConfigChange(state));
+
+export function withoutConfigChange(state: RaftState): RaftState {
+  return state.role.role === "leader" ? { ...state, role: { ...state.role, change: undefined } } : state;
+}
+
+/** The next step lowers k again, because the current configuration does not require the raised value. */
+export function abandonConfigChange(state: RaftState, { now }: RaftStepInput): RaftStepResult {
+  const next = withoutConfigChange(state);
+  if (next.role.role !== "leader") return withoutActions(next);
+  const givenUp = next.role.givenUp + 1;
+  const changeAfter = now + computeBackoffMs(ADDITION_BACKOFF, givenUp - 1);
+  return withoutActions({ ...next, role: { ...next.role, givenUp, changeAfter } });
+}
+
+/**
+ * k is not raised while a marker's commit is waiting. With a higher k, that commit would wait for the new
+ * member, which joins only after the next marker, and markers are written sequentially (protocol.md,
+ * Membership).
+ */
+export function raiseRequiredAcks(
+  state: RaftState,
+  { marking }: LeaderRole,
+  { change, k }: { readonly change: ConfigurationChange; readonly k: number },
+  { now: since }: RaftStepInput,
+): RaftStepResult {
+  if (marking > 0) return withoutActions(state);
+  return chainSteps(enterChangeStage(state, { ...change, stage: "raising", since }), (current) =>
+    setRequiredAcks(current, k),
+  );
+}

@@ -1,0 +1,196 @@
+/**
+ * Replaces a member's data with a donor's. Transactions that the leader does not have are reported before
+ * they are removed.
+ */
+import { computeBackoffMs } from "../../../utils/backoff";
+import { normaliseFailureReason } from "./electionBackOff";
+import {
+  startExclusiveMysqldAction,
+  chainSteps,
+  isVoter,
+  withDeadlines,
+  persistState,
+  withoutActions,
+  announceEvent,
+  startMysqldAction,
+} from "./state";
+import { buildMarkerGtidRange } from "./logComparison";
+import { NO_UNACKNOWLEDGED_TAIL } from "./startWithTail";
+import type {
+  ElectedLeaderInfo,
+  RaftEvent,
+  FollowerRole,
+  HeartbeatMessage,
+  RaftStepInput,
+  AbortedClones,
+  RaftState,
+  RaftStepResult,
+} from "./types";
+
+/**
+ * The delay after an aborted clone. Aborted clones are counted separately from other failures: a member whose
+ * missing transactions have been purged everywhere follows briefly before each attempt, which resets the
+ * other count.
+ */
+const CLONE_BACKOFF_MS = { first: 1_000, max: 15_000, maxWhileBusy: 10_000 } as const;
+/** Aborted clones older than this are not counted. */
+const BACKOFF_RESET_MS = 60_000;
+
+/** The flags of a member whose data has been given up. */
+export const NEEDS_CLONE = { abstain: true, cloning: true, recoverable: undefined } as const;
+
+/** Extracts what a follower needs in order to compare its data with the leader's. */
+export const getElectedLeaderInfo = ({
+  from,
+  electedSet,
+  serverUuid,
+  clusterId,
+  term,
+}: HeartbeatMessage): ElectedLeaderInfo => ({
+  leader: from,
+  electedSet,
+  leaderUuid: serverUuid,
+  clusterId,
+  markers: buildMarkerGtidRange(clusterId, term),
+});
+
+/**
+ * The flags are persisted and the receiver is stopped before the data is removed, because the transactions
+ * that the member acknowledged are removed with it. So are any that no leader has: the action always looks
+ * for those, and `onTransactionsDiscarded` reports them.
+ */
+export function startClone(state: RaftState, options: { readonly onlyIfKept?: true } = {}): RaftStepResult {
+  if (state.role.role !== "follower" || state.role.heard === undefined) return withoutActions(state);
+  const { heard } = state.role;
+  const donor = heard.donor === state.durable.memberId ? heard.from : heard.donor;
+  const role: FollowerRole = { ...state.role, follow: "no", marker: undefined, markerAskedAt: undefined };
+  const { abstain, cloning } = state.durable;
+  // A corrupt leader is the last resort of a voter, without which writes might stop. Other members wait.
+  const avoidsLeader = heard.isCorrupt === true && (donor !== heard.from || !isVoter(state));
+  return chainSteps(persistState(state, NEEDS_CLONE), (current) =>
+    startExclusiveMysqldAction(
+      { ...current, role, beforeClone: { abstain, cloning } },
+      "cloning",
+      // A leader that cannot open yet may be waiting for this clone.
+      startMysqldAction(current, {
+        verb: "clone",
+        ...getElectedLeaderInfo(heard),
+        donor,
+        ...options,
+        ...(heard.open ? {} : { urgent: true }),
+        ...(avoidsLeader ? { avoidsLeader } : {}),
+      }),
+    ),
+  );
+}
+
+/**
+ * Resumes an interrupted clone, which may already have removed all data. Any errant transactions have either
+ * been saved completely or are still present.
+ */
+export const resumeClone = (state: RaftState): RaftStepResult =>
+  startClone(state, state.durable.quarantined === "" ? {} : { onlyIfKept: true });
+
+/**
+ * No donor responded. The member still has everything that it acknowledged, and the others may need its vote
+ * if the leader is lost. Any tail is now committed in the storage engine, because the clone had to start
+ * mysqld.
+ */
+export function onCloneAborted(
+  state: RaftState,
+  { reason, busy = false }: Extract<RaftEvent, { type: "cloneAborted" }>,
+  input: RaftStepInput,
+): RaftStepResult {
+  if (state.mysqld !== "cloning") return withoutActions(state);
+  const failures = state.failures + 1;
+  const replays = state.replays === true || !busy;
+  const before = getRecentAbortedClones(state, input);
+  // A donor that is busy with another member is not an error and will soon be free.
+  const isNewCause = !busy && !before.causes.includes(normaliseFailureReason(reason));
+  const maxMs = busy ? CLONE_BACKOFF_MS.maxWhileBusy : CLONE_BACKOFF_MS.max;
+  const refusedClones: AbortedClones = {
+    times: before.times + 1,
+    until: input.now + computeBackoffMs({ initialMs: CLONE_BACKOFF_MS.first, maxMs }, before.times),
+    causes: isNewCause ? [...before.causes, normaliseFailureReason(reason)] : before.causes,
+  };
+  const running: RaftState = {
+    ...state,
+    mysqld: "running",
+    acknowledging: false,
+    failures,
+    replays,
+    refusedClones,
+  };
+  const next = withDeadlines(running, { retry: refusedClones.until });
+  return chainSteps(persistState(next, { ...state.beforeClone, uncut: state.durable.tail }), (current) => [
+    current,
+    [
+      ...announceEvent({ what: "VerbFailed", verb: "clone", reason }),
+      ...(isNewCause ? announceEvent({ what: "CloneFailed", reason }) : []),
+    ],
+  ]);
+}
+
+const getRecentAbortedClones = (
+  { refusedClones }: RaftState,
+  { now }: RaftStepInput,
+): Omit<AbortedClones, "until"> =>
+  refusedClones !== undefined && now - refusedClones.until < BACKOFF_RESET_MS
+    ? refusedClones
+    : { times: 0, causes: [] };
+
+/** A new leader may have what the previous one did not, so the member retries immediately. */
+export function resetCloneBackoff(state: RaftState): RaftState {
+  const { refusedClones } = state;
+  if (state.durable.recoverable === true) return withDeadlines(state, { retry: undefined });
+  if (refusedClones === undefined) return state;
+  return withDeadlines({ ...state, refusedClones: { ...refusedClones, times: 0 } }, { retry: undefined });
+}
+
+export function onTransactionsDiscarded(
+  state: RaftState,
+  { gtids, kept }: Extract<RaftEvent, { type: "discarded" }>,
+): RaftStepResult {
+  const before = state.discarded ?? [];
+  if (before.includes(gtids)) return withoutActions(state);
+  return [
+    { ...state, discarded: [...before, gtids] },
+    announceEvent({ what: "TransactionsDiscarded", gtids, kept }),
+  ];
+}
+
+/**
+ * A member that again has everything it acknowledged stops abstaining immediately, because its leader may
+ * have failed in the meantime.
+ */
+export function onCloneFinished(state: RaftState, complete: boolean): RaftStepResult {
+  if (state.mysqld !== "cloning") return withoutActions(state);
+  const abstain = !complete || state.beforeClone?.abstain !== false;
+  const donor = state.role.role === "follower" ? (state.role.heard?.donor ?? "") : "";
+  return chainSteps(
+    persistState(
+      {
+        // The backoff from earlier aborted clones must not delay following.
+        ...withDeadlines(state, { retry: undefined }),
+        mysqld: "running",
+        copied: true,
+        failures: 0,
+        replays: false,
+        acknowledging: false,
+        joined: false,
+        refusedClones: undefined,
+      },
+      { ...NO_UNACKNOWLEDGED_TAIL, abstain, cloning: false, quarantined: "" },
+    ),
+    (current) => [current, announceEvent({ what: "Cloned", donor })],
+  );
+}
+
+/** An administrator or a policy has requested that the member's data be replaced. */
+export function onRebuildRequested(state: RaftState): RaftStepResult {
+  // The clone must not overlap a start, a rewind or another clone.
+  const idle = state.mysqld === "running" || state.mysqld === "down";
+  if (state.dataless || state.role.role !== "follower" || state.role.heard === undefined || !idle)
+    return withoutActions(state);
+  return startClone(state);
+}

@@ -1,0 +1,61 @@
+/** The rules for corrupt members that the simulation (test/sim/corruption.test.ts) does not observe. */
+import { expect, test } from "vitest";
+import {
+  MEMBER_A,
+  MEMBER_B,
+  MEMBER_C,
+  RAFT_STEP_INPUT,
+  SAMPLE_NOW_MS,
+  THREE_VOTER_CONFIG,
+  sampleFollowerRole,
+  sampleHeartbeat,
+  sampleLeaderState,
+  samplePeerState,
+  sampleRaftState,
+} from "../../../test/samples/raft";
+import { selectRaftSwitchoverTarget } from "../loop/switchoverTarget";
+import { step } from "./index";
+
+test.each([
+  ["a voter uses an intact leader", { donor: MEMBER_B }, true, undefined],
+  [
+    "a voter uses a corrupt leader if no other donor is named",
+    { donor: MEMBER_B, isCorrupt: true },
+    true,
+    undefined,
+  ],
+  ["a voter does not fall back to a corrupt leader", { donor: MEMBER_C, isCorrupt: true }, true, true],
+  ["a new member never uses a corrupt leader", { donor: MEMBER_B, isCorrupt: true }, false, true],
+])("for a clone, %s", (_, heartbeat, isVoter, avoidsLeader) => {
+  const role = sampleFollowerRole(MEMBER_B, { heard: sampleHeartbeat({ from: MEMBER_B, ...heartbeat }) });
+  const config = { ...THREE_VOTER_CONFIG, ...(!isVoter && { voters: [MEMBER_B, MEMBER_C] }) };
+  const state = sampleRaftState({ durable: { config }, state: { role } });
+  const [, actions] = step(state, { type: "rebuild" }, RAFT_STEP_INPUT);
+  const clones = actions.flatMap((one) => (one.do === "verb" && one.verb.verb === "clone" ? one.verb : []));
+  expect(clones.map((clone) => clone.avoidsLeader)).toEqual([avoidsLeader]);
+});
+
+test("a corrupt replica reports that it serves no reads, even before mysqld has closed", () => {
+  const health = { serving: true, lagMs: 0, address: "" };
+  const state = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B), health } });
+  const [corrupt] = step(state, { type: "corruption", isCorrupt: true }, RAFT_STEP_INPUT);
+  const [observed] = step(corrupt, { type: "observed", received: state.received, health }, RAFT_STEP_INPUT);
+  expect([corrupt.health.serving, observed.health.serving]).toEqual([false, false]);
+});
+
+test("a corrupt sole voter stands without delay", () => {
+  const state = sampleRaftState({
+    durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A], k: 0 } },
+    state: { isCorrupt: true, deadlines: { election: SAMPLE_NOW_MS } },
+  });
+  expect(step(state, { type: "timer" }, RAFT_STEP_INPUT)[0].role.role).toBe("preCandidate");
+});
+
+test("there is no switchover target if all replicas are corrupt", () => {
+  const peers = Object.fromEntries(
+    [MEMBER_B, MEMBER_C].map((id) => [id, samplePeerState(id, { isCorrupt: true })]),
+  );
+  expect(selectRaftSwitchoverTarget(sampleLeaderState({ peers }), undefined, SAMPLE_NOW_MS)).toEqual({
+    reason: "x-1 has corrupt data; x-2 has corrupt data",
+  });
+});

@@ -1,0 +1,75 @@
+/**
+ * I1: a member whose data directory was emptied but whose state.json remains is not a new member. It must not
+ * vote for a candidate that is missing transactions it had.
+ */
+import { expect, test } from "vitest";
+import {
+  MEMBER_A,
+  MEMBER_B,
+  THREE_VOTER_CONFIG,
+  sampleHeartbeat,
+  RAFT_STEP_INPUT,
+  sampleRaftState,
+  SAMPLE_NOW_MS,
+  sampleVoteRequest,
+  summariseRaftActions,
+} from "../../../test/samples/raft";
+import { step, type RaftEvent } from "./index";
+
+const lost = (verb: "startMysqld" | "rewind"): RaftEvent => ({
+  type: "failed",
+  term: 7,
+  verb,
+  reason: "no data",
+  dataLost: true,
+});
+
+test.each([
+  { verb: "startMysqld", mysqld: "starting" },
+  { verb: "rewind", mysqld: "rewinding" },
+] as const)(
+  "when $verb finds the data missing, the member abstains and is cloned once a leader makes contact",
+  ({ verb, mysqld }) => {
+    const ballot = { request: sampleVoteRequest(), stage: "waiting" } as const;
+    const [after, actions] = step(
+      sampleRaftState({ state: { mysqld, ballot } }),
+      lost(verb),
+      RAFT_STEP_INPUT,
+    );
+    expect(summariseRaftActions(actions)).toEqual(["tell VerbFailed", "persist"]);
+    expect(after).toMatchObject({ mysqld: "down", durable: { abstain: true, cloning: true } });
+    expect(after.ballot).toBeUndefined();
+    const [, next] = step(after, { type: "message", message: sampleHeartbeat() }, RAFT_STEP_INPUT);
+    expect(summariseRaftActions(next)).toEqual(["verb clone", `send heartbeatReply ${MEMBER_B}`]);
+  },
+);
+
+test.each([
+  { name: "a single instance", only: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A], k: 0 } },
+  {
+    name: "a single instance with a witness",
+    only: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B], witnesses: [MEMBER_B], k: 0 },
+  },
+])("$name has no donor, so it retries until its data is put back", ({ only }) => {
+  const starting = sampleRaftState({ durable: { config: only }, state: { mysqld: "starting" } });
+  const [waiting, actions] = step(starting, lost("startMysqld"), RAFT_STEP_INPUT);
+  expect(summariseRaftActions(actions)).toEqual(["tell VerbFailed"]);
+  expect(waiting).toMatchObject({
+    mysqld: "down",
+    dataLost: true,
+    durable: { abstain: false, cloning: false },
+  });
+  const [again, retry] = step(
+    waiting,
+    { type: "timer" },
+    { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 10_000 },
+  );
+  expect(summariseRaftActions(retry)).toContain("verb startMysqld");
+  const [back] = step(again, { type: "mysqldReady", received: "", serverUuid: "u" }, RAFT_STEP_INPUT);
+  expect(back).toMatchObject({ mysqld: "running", dataLost: false });
+});
+
+test("a data loss report from a superseded action is ignored", () => {
+  const cloning = sampleRaftState({ state: { mysqld: "cloning" } });
+  expect(step(cloning, lost("startMysqld"), RAFT_STEP_INPUT)[0]).toMatchObject({ mysqld: "cloning" });
+});

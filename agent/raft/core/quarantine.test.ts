@@ -1,0 +1,28 @@
+/** I9: a member with unexplained transactions cannot be elected. */
+import { expect, test } from "vitest";
+import { RAFT_STEP_INPUT, sampleRaftState, SAMPLE_NOW_MS } from "../../../test/samples/raft";
+import { step, type RaftState } from "./index";
+
+const UNKNOWN_GTID = "dddddddd-0000-4000-8000-000000000004:1";
+
+test.each(["preCandidate", "candidate"] as const)(
+  "a %s that turns out to have diverged withdraws",
+  (role) => {
+    const standing = {
+      role,
+      term: 7,
+      votes: [],
+      transfer: 0,
+      cause: "leader-silent",
+      since: SAMPLE_NOW_MS,
+    } as const;
+    const state: RaftState = sampleRaftState({ state: { role: standing } });
+    const [after, actions] = step(
+      state,
+      { type: "diverged", term: 7, errant: UNKNOWN_GTID },
+      RAFT_STEP_INPUT,
+    );
+    expect(after).toMatchObject({ role: { role: "follower" }, durable: { quarantined: UNKNOWN_GTID } });
+    expect(actions).toContainEqual({ do: "announce", event: { what: "Diverged", gtids: UNKNOWN_GTID } });
+  },
+);

@@ -1,0 +1,211 @@
+import { describe, expect, test } from "vitest";
+import {
+  SERVER_UUID_A,
+  SERVER_UUID_B,
+  RAFT_CLUSTER_ID,
+  SAMPLE_NOW_MS,
+  MEMBER_A,
+  MEMBER_B,
+  MEMBER_C,
+  THREE_VOTER_CONFIG,
+  sampleFollowerRole,
+  sampleHeartbeat,
+  RAFT_STEP_INPUT,
+  sampleLeaderState,
+  sampleRaftState,
+  listPersistedStates,
+  SAMPLE_RAFT_TUNING,
+  summariseRaftActions,
+} from "../../../test/samples/raft";
+import { createInitialRaftState, findQuorumRecoveryBlocker, step } from "./index";
+import type { RaftEvent, RaftMessage, RaftState } from "./index";
+
+const NEW = "22222222-2222-2222-2222-222222222222";
+const recover: RaftEvent = { type: "recover", clusterId: NEW };
+const intent = (clusterId: string, former: readonly string[]): RaftEvent => ({
+  type: "intent",
+  clusterId,
+  former,
+  initialised: true,
+  tuning: SAMPLE_RAFT_TUNING,
+  members: ["x-0", "x-1", "x-2"].map((name) => ({ name, role: "voter" as const })),
+});
+
+describe("quorum loss recovery", () => {
+  test("the survivor gets a new cluster ID and term, stops receiving from its old leader and elects itself", () => {
+    const [after, actions] = step(sampleRaftState(), recover, RAFT_STEP_INPUT);
+    expect(after.durable).toMatchObject({
+      clusterId: NEW,
+      former: [RAFT_CLUSTER_ID],
+      term: 8,
+      vote: MEMBER_A,
+      config: { term: 8, version: 1, voters: [MEMBER_A], witnesses: [], k: 0 },
+    });
+    expect(summariseRaftActions(actions)).toEqual(["persist", "verb stopReceiver", "tell Recovered"]);
+    expect(after.deadlines.election).toBeLessThan(SAMPLE_NOW_MS + 20);
+    const late = { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 20 };
+    const [standing, asks] = step(after, { type: "timer" }, late);
+    expect(summariseRaftActions(asks)).toEqual(["verb readReceived"]);
+    const [voting] = step(
+      standing,
+      { type: "receivedRead", term: 8, received: `${RAFT_CLUSTER_ID}:1-7` },
+      late,
+    );
+    const [leads] = step(
+      voting,
+      { type: "receiverStopped", term: 9, received: `${RAFT_CLUSTER_ID}:1-7` },
+      late,
+    );
+    expect(leads.role).toMatchObject({ role: "leader", phase: "draining" });
+  });
+
+  test("a survivor that was once leader records the lost voters, whose receivers may still acknowledge", () => {
+    const [once] = step(sampleRaftState({ durable: { ledTerm: 5 } }), recover, RAFT_STEP_INPUT);
+    expect(once.durable.left.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
+    const [never] = step(sampleRaftState(), recover, RAFT_STEP_INPUT);
+    expect(never.durable.left).toEqual([]);
+  });
+
+  const refused: { name: string; state: RaftState; says: RegExp }[] = [
+    { name: "the member is the leader", state: sampleLeaderState(), says: /is the primary/ },
+    {
+      name: "the member has a live leader",
+      state: sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
+      says: /in contact with a primary/,
+    },
+    {
+      name: "a clone is incomplete",
+      state: sampleRaftState({ durable: { cloning: true } }),
+      says: /clone is incomplete/,
+    },
+    {
+      name: "the member has diverged",
+      state: sampleRaftState({ durable: { quarantined: `${SERVER_UUID_A}:5` } }),
+      says: /diverged/,
+    },
+    { name: "mysqld is down", state: sampleRaftState({ state: { mysqld: "down" } }), says: /is not running/ },
+    { name: "the member is a witness", state: { ...sampleRaftState(), dataless: true }, says: /witness/ },
+    {
+      name: "the member has no cluster",
+      state: sampleRaftState({ durable: { config: undefined } }),
+      says: /has not joined a cluster/,
+    },
+  ];
+  test.each(refused)("is rejected when $name", ({ state, says }) => {
+    expect(findQuorumRecoveryBlocker(state, SAMPLE_NOW_MS)?.reason).toMatch(says);
+    expect(step(state, recover, RAFT_STEP_INPUT)).toEqual([state, []]);
+  });
+
+  test("never reuses a former cluster ID, and ignores an intent from before the recovery", () => {
+    expect(step(sampleRaftState({ durable: { former: [NEW] } }), recover, RAFT_STEP_INPUT)[1]).toEqual([]);
+    const [alone] = step(sampleRaftState(), recover, RAFT_STEP_INPUT);
+    expect(step(alone, intent(RAFT_CLUSTER_ID, []), RAFT_STEP_INPUT)[0].durable).toEqual(alone.durable);
+  });
+});
+
+describe("a lost member that returns after quorum loss recovery", () => {
+  test("keeps its term, gives up its data and stays closed until it is cloned", () => {
+    const [after, actions] = step(
+      sampleRaftState({ durable: { term: 40 } }),
+      intent(NEW, [RAFT_CLUSTER_ID]),
+      RAFT_STEP_INPUT,
+    );
+    expect(after.durable).toMatchObject({
+      clusterId: NEW,
+      former: [RAFT_CLUSTER_ID],
+      term: 40,
+      cloning: true,
+      abstain: true,
+      config: undefined,
+    });
+    expect(summariseRaftActions(actions)).toContain("verb fence");
+    expect(summariseRaftActions(actions)).toContain("send hello x-1");
+  });
+
+  test("is fenced first if it was the old leader, and records its former followers", () => {
+    const led = sampleLeaderState();
+    const [after, actions] = step(
+      { ...led, durable: { ...led.durable, ledTerm: 7 } },
+      intent(NEW, [RAFT_CLUSTER_ID]),
+      RAFT_STEP_INPUT,
+    );
+    expect(after.durable.left.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
+    expect(after.role.role).toBe("follower");
+    expect(summariseRaftActions(actions).slice(0, 2)).toEqual(["closeGate", "verb fence"]);
+    expect(listPersistedStates(actions).at(-1)?.clusterId).toBe(NEW);
+  });
+
+  test("is cloned when the new leader makes contact, and compares its GTIDs with that leader's", () => {
+    const [left] = step(sampleRaftState(), intent(NEW, [RAFT_CLUSTER_ID]), RAFT_STEP_INPUT);
+    const [closed] = step(left, { type: "fenced", term: 7, killed: false }, RAFT_STEP_INPUT);
+    const message = sampleHeartbeat({
+      clusterId: NEW,
+      term: 9,
+      electedSet: `${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_B}:1-5`,
+      serverUuid: SERVER_UUID_A,
+      config: { ...THREE_VOTER_CONFIG, term: 9, voters: [MEMBER_B] },
+    });
+    const [, actions] = step(closed, { type: "message", message }, RAFT_STEP_INPUT);
+    const verb = expect.objectContaining({
+      verb: "clone",
+      clusterId: NEW,
+      electedSet: `${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_B}:1-5`,
+    });
+    expect(actions).toContainEqual({ do: "verb", term: 9, verb });
+  });
+
+  test("makes a leader with a lower term step down, but only if the intent lists the member", () => {
+    const observers = [{ id: "x-1.old", dataless: false }];
+    const wanted = {
+      clusterId: RAFT_CLUSTER_ID,
+      members: [{ name: "x-1", role: "voter" as const }],
+      initialised: true,
+    };
+    const message = {
+      type: "heartbeatReply",
+      clusterId: RAFT_CLUSTER_ID,
+      from: "x-1.old",
+      term: 40,
+      round: 1,
+      receiving: 0,
+      abstain: true,
+      received: "",
+      serverUuids: [],
+      configTerm: 0,
+      configVersion: 0,
+
+      patienceMs: 0,
+      canVote: false,
+      acknowledging: false,
+      dataless: false,
+      health: { serving: false, lagMs: 0, address: "" },
+    } as RaftMessage;
+    const known = sampleLeaderState({}, { state: { observers, intent: wanted } });
+    expect(step(known, { type: "message", message }, RAFT_STEP_INPUT)[0].durable.term).toBe(40);
+    expect(step(sampleLeaderState(), { type: "message", message }, RAFT_STEP_INPUT)[0].durable.term).toBe(7);
+  });
+});
+
+test("a witness starts no mysqld actions and never becomes a candidate", () => {
+  const witness: RaftState = {
+    ...createInitialRaftState(
+      { ...sampleRaftState().durable, config: { ...THREE_VOTER_CONFIG, witnesses: [MEMBER_A] } },
+      SAMPLE_RAFT_TUNING,
+      true,
+    ),
+  };
+  const [started, first] = step(
+    witness,
+    { type: "started", mysqld: "down", writable: false, unsafeData: false },
+    RAFT_STEP_INPUT,
+  );
+  const [, second] = step(started, { type: "timer" }, { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 9_000 });
+  const [, third] = step(
+    started,
+    { type: "message", message: sampleHeartbeat({ term: 9 }) },
+    RAFT_STEP_INPUT,
+  );
+  expect(
+    summariseRaftActions([...first, ...second, ...third]).filter((word) => word.startsWith("verb")),
+  ).toEqual([]);
+});

@@ -1,0 +1,475 @@
+import { describe, expect, test } from "vitest";
+import { joinReplacementCluster } from "./quorumLoss";
+import {
+  SERVER_UUID_A,
+  SERVER_UUID_B,
+  SERVER_UUID_C,
+  THREE_VOTER_CONFIG,
+  RAFT_CLUSTER_ID,
+  SAMPLE_NOW_MS,
+  MEMBER_B,
+  MEMBER_C,
+  sampleFollowerRole,
+  sampleHeartbeat,
+  RAFT_STEP_INPUT,
+  sampleRaftState,
+  listPersistedStates,
+  listSentMessages,
+  summariseRaftActions,
+} from "../../../test/samples/raft";
+import { step } from "./index";
+import { reconcileFollowerMysqld } from "./recovery";
+import { buildMarkerGtidRange } from "./logComparison";
+import type { RaftEvent, HeartbeatMessage, RaftState } from "./index";
+
+const receiveHeartbeat = (state: RaftState, more: Partial<HeartbeatMessage> = {}) =>
+  step(state, { type: "message", message: sampleHeartbeat(more) }, RAFT_STEP_INPUT);
+const started = (more: Partial<Extract<RaftEvent, { type: "started" }>> = {}): RaftEvent => ({
+  type: "started",
+  mysqld: "down",
+  writable: false,
+  unsafeData: false,
+  ...more,
+});
+const exLeader = (more: Partial<RaftState["durable"]> = {}) =>
+  sampleRaftState({ durable: { ledTerm: 6, tail: true, ...more }, state: { mysqld: "down" } });
+
+describe("when an agent starts", () => {
+  test("a member without a tail starts mysqld immediately", () => {
+    expect(
+      summariseRaftActions(
+        step(sampleRaftState({ state: { mysqld: "down" } }), started(), RAFT_STEP_INPUT)[1],
+      ),
+    ).toEqual(["verb startMysqld"]);
+  });
+
+  test("a writable mysqld is fenced and a read-only mysqld is adopted", () => {
+    expect(
+      summariseRaftActions(
+        step(sampleRaftState(), started({ mysqld: "running", writable: true }), RAFT_STEP_INPUT)[1],
+      ),
+    ).toEqual(["verb fence"]);
+    expect(
+      summariseRaftActions(step(sampleRaftState(), started({ mysqld: "running" }), RAFT_STEP_INPUT)[1]),
+    ).toEqual(["verb startMysqld"]);
+  });
+
+  test("a member that may have lost data in a power loss abstains and recovers once it has a leader", () => {
+    const [after, actions] = step(
+      sampleRaftState({ state: { mysqld: "down" } }),
+      started({ unsafeData: true }),
+      RAFT_STEP_INPUT,
+    );
+    expect(after.durable).toMatchObject({ abstain: true, cloning: true });
+    expect(summariseRaftActions(actions)).toEqual(["persist"]);
+    expect(summariseRaftActions(receiveHeartbeat(after)[1])).toContain("verb recoverData");
+  });
+});
+
+describe("recovery after a power loss", () => {
+  const restart = (durable = {}) =>
+    step(
+      sampleRaftState({ durable, state: { mysqld: "down" } }),
+      { type: "started", mysqld: "down", writable: false, unsafeData: true },
+      RAFT_STEP_INPUT,
+    )[0];
+  const recovered = { type: "dataRecovered", term: 1, leaderGtids: "" } as const;
+
+  test("waits until the leader has applied its relay log", () => {
+    expect(receiveHeartbeat(restart(), { receivable: false })[0].mysqld).toBe("down");
+  });
+
+  test("after a failed attempt, the member can still vote, and retries at once with a new leader", () => {
+    const failure = {
+      type: "failed",
+      verb: "recoverData",
+      term: 1,
+      reason: "the leader is unreachable",
+    } as const;
+    const [failed] = step(receiveHeartbeat(restart())[0], failure, RAFT_STEP_INPUT);
+    expect(listSentMessages(receiveHeartbeat(failed)[1])).toMatchObject([{ canVote: true }]);
+    expect(receiveHeartbeat(failed)[0].mysqld).toBe("down");
+    expect(receiveHeartbeat(failed, { term: 9 })[0].mysqld).toBe("recovering");
+  });
+
+  test("does not apply to a diverged member", () => {
+    const diverged = restart({ quarantined: "aaaaaaaa-0000-0000-0000-000000000000:1" });
+    expect(receiveHeartbeat(diverged)[0].mysqld).toBe("cloning");
+  });
+
+  test("ends in a clone if the cluster was replaced in the meantime", () => {
+    const [recovering] = receiveHeartbeat(restart());
+    const [replaced] = joinReplacementCluster(recovering, "another", RAFT_STEP_INPUT);
+    expect(step(recovering, recovered, RAFT_STEP_INPUT)[0].durable.cloning).toBe(false);
+    expect(step(replaced, recovered, RAFT_STEP_INPUT)[0].durable.cloning).toBe(true);
+  });
+});
+
+test("a member whose mysqld died or is fenced reports in its next reply that it serves no reads", () => {
+  const health = { serving: true, lagMs: 0, address: "10.0.0.1" };
+  const served = sampleRaftState({ state: { health, writable: true } });
+  const [died] = step(served, { type: "mysqldExited" }, RAFT_STEP_INPUT);
+  const [fenced] = step(served, { type: "message", message: sampleHeartbeat({ term: 9 }) }, RAFT_STEP_INPUT);
+  for (const state of [died, fenced])
+    expect(listSentMessages(receiveHeartbeat(state, { term: 9 })[1])[0]).toMatchObject({
+      health: { ...health, serving: false },
+    });
+});
+
+describe("a previous primary", () => {
+  test("rewinds to the elected leader's set before it starts mysqld", () => {
+    const [after, actions] = receiveHeartbeat(exLeader());
+    expect(summariseRaftActions(actions)).toEqual(["verb rewind", `send heartbeatReply ${MEMBER_B}`]);
+    expect(after.mysqld).toBe("rewinding");
+  });
+
+  test("does not rewind because of a higher term or a candidate", () => {
+    const [after, actions] = step(
+      exLeader(),
+      {
+        type: "message",
+        message: {
+          type: "preVote",
+          clusterId: RAFT_CLUSTER_ID,
+          from: MEMBER_B,
+          term: 9,
+          standing: { lastTerm: 7, received: "" },
+          configTerm: 7,
+          configVersion: 1,
+          won: 6,
+          transfer: 0,
+          cause: "leader-silent",
+        },
+      },
+      RAFT_STEP_INPUT,
+    );
+    expect(summariseRaftActions(actions)).not.toContain("verb rewind");
+    expect(after.mysqld).toBe("down");
+  });
+
+  test("reports the discarded GTIDs after a rewind, then follows", () => {
+    const [rewinding] = receiveHeartbeat(exLeader());
+    const [ready] = step(
+      rewinding,
+      { type: "mysqldReady", received: `${RAFT_CLUSTER_ID}:1-6`, serverUuid: SERVER_UUID_B },
+      RAFT_STEP_INPUT,
+    );
+    expect(ready.mysqld).toBe("rewinding");
+    const [after, actions] = step(
+      ready,
+      { type: "rewound", term: 7, result: "ok", errant: `${SERVER_UUID_A}:5` },
+      RAFT_STEP_INPUT,
+    );
+    expect(summariseRaftActions(actions)).toEqual(["persist", "tell Rewound", "persist", "verb follow"]);
+    expect(after.durable).toMatchObject({
+      tail: false,
+      receivedTerm: 7,
+      serverUuids: [SERVER_UUID_A, SERVER_UUID_B],
+    });
+  });
+
+  test("reports where the truncated tail was saved", () => {
+    const [rewinding] = receiveHeartbeat(exLeader());
+    const fate = { errant: `${SERVER_UUID_A}:5`, kept: "kept in discarded/x.binlog" };
+    const [, actions] = step(rewinding, { type: "rewound", term: 7, result: "ok", ...fate }, RAFT_STEP_INPUT);
+    expect(actions).toContainEqual({
+      do: "announce",
+      event: { what: "Rewound", gtids: `${SERVER_UUID_A}:5`, kept: "kept in discarded/x.binlog" },
+    });
+  });
+
+  test("is cloned if it cannot rewind, and persists the abstain flag first", () => {
+    const [rewinding] = receiveHeartbeat(exLeader());
+    const [after, actions] = step(
+      rewinding,
+      { type: "rewound", term: 7, result: "impossible", errant: `${SERVER_UUID_A}:5` },
+      RAFT_STEP_INPUT,
+    );
+    expect(summariseRaftActions(actions)).toEqual(["persist", "verb clone"]);
+    expect(after.durable).toMatchObject({ abstain: true, cloning: true });
+  });
+
+  test("keeps its vote and retries if no donor responds", () => {
+    const [cloning] = step(exLeader(), started(), RAFT_STEP_INPUT);
+    const [rewinding] = receiveHeartbeat(cloning);
+    const impossible: RaftEvent = {
+      type: "rewound",
+      term: 7,
+      result: "impossible",
+      errant: `${SERVER_UUID_A}:5`,
+    };
+    const [asked] = step(rewinding, impossible, RAFT_STEP_INPUT);
+    expect(asked.durable).toMatchObject({ abstain: true, cloning: true });
+    const [after, actions] = step(
+      asked,
+      { type: "cloneAborted", term: 7, reason: "no donor" },
+      RAFT_STEP_INPUT,
+    );
+    expect(summariseRaftActions(actions)).toEqual(["persist", "tell VerbFailed", "tell CloneFailed"]);
+    // The clone had to start mysqld with the tail.
+    expect(after).toMatchObject({
+      mysqld: "running",
+      durable: { abstain: false, cloning: false, tail: true, uncut: true },
+    });
+    const later = { ...RAFT_STEP_INPUT, now: after.deadlines.retry ?? NaN };
+    const heard: RaftEvent = { type: "message", message: sampleHeartbeat() };
+    expect(summariseRaftActions(step(after, heard, later)[1])).toContain("verb follow");
+  });
+
+  test("keeps abstaining if a resumed clone is aborted", () => {
+    const [cloning] = receiveHeartbeat(
+      sampleRaftState({ durable: { cloning: true, abstain: true }, state: { mysqld: "down" } }),
+    );
+    const [after] = step(cloning, { type: "cloneAborted", term: 7, reason: "no donor" }, RAFT_STEP_INPUT);
+    expect(after.durable).toMatchObject({ abstain: true, cloning: true });
+  });
+
+  test("passes the leader's set and the donor to the clone action", () => {
+    const [rewinding] = receiveHeartbeat(exLeader(), { donor: MEMBER_C });
+    const impossible: RaftEvent = { type: "rewound", term: 7, result: "impossible", errant: "" };
+    expect(step(rewinding, impossible, RAFT_STEP_INPUT)[1]).toContainEqual({
+      do: "verb",
+      term: 7,
+      verb: {
+        verb: "clone",
+        donor: MEMBER_C,
+        leader: MEMBER_B,
+        leaderUuid: SERVER_UUID_B,
+        clusterId: RAFT_CLUSTER_ID,
+        electedSet: `${RAFT_CLUSTER_ID}:1-6`,
+        markers: buildMarkerGtidRange(RAFT_CLUSTER_ID, 7),
+      },
+    });
+  });
+
+  test("marks the clone as urgent while the leader cannot open", () => {
+    const [asked] = receiveHeartbeat(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_C) } }), {
+      open: false,
+    });
+    const [, actions] = step(asked, { type: "receiverLost", term: 7, purged: true }, RAFT_STEP_INPUT);
+    expect(actions).toContainEqual(
+      expect.objectContaining({ verb: expect.objectContaining({ urgent: true }) }),
+    );
+  });
+
+  test("reports the transactions that a clone discards only once, even if the clone is retried", () => {
+    const cloning = sampleRaftState({
+      durable: { cloning: true, abstain: true },
+      state: { mysqld: "cloning" },
+    });
+    const kept = "kept in discarded/x.binlog";
+    const [told, actions] = step(
+      cloning,
+      { type: "discarded", term: 7, gtids: `${SERVER_UUID_A}:5`, kept },
+      RAFT_STEP_INPUT,
+    );
+    expect(actions).toEqual([
+      { do: "announce", event: { what: "TransactionsDiscarded", gtids: `${SERVER_UUID_A}:5`, kept } },
+    ]);
+    expect(
+      step(told, { type: "discarded", term: 8, gtids: `${SERVER_UUID_A}:5`, kept }, RAFT_STEP_INPUT),
+    ).toEqual([told, []]);
+  });
+
+  test("I9: is quarantined instead of cloned if the storage engine committed its tail before the crash", () => {
+    const [rewinding] = receiveHeartbeat(exLeader());
+    const [after, actions] = step(
+      rewinding,
+      { type: "rewound", term: 7, result: "committed", errant: `${SERVER_UUID_A}:5` },
+      RAFT_STEP_INPUT,
+    );
+    expect(summariseRaftActions(actions)).toEqual(["persist", "tell Diverged"]);
+    expect(after.durable.quarantined).toBe(`${SERVER_UUID_A}:5`);
+    expect(summariseRaftActions(receiveHeartbeat(after)[1])).not.toContain("verb follow");
+  });
+});
+
+describe("a previous primary that started with its tail and crashed again before following", () => {
+  const rewound: RaftEvent = { type: "rewound", term: 7, result: "committed", errant: `${SERVER_UUID_A}:5` };
+
+  test("is cloned instead of quarantined for its committed tail", () => {
+    const [rewinding] = receiveHeartbeat(exLeader({ uncut: true }));
+    const [after, actions] = step(rewinding, rewound, RAFT_STEP_INPUT);
+    expect(summariseRaftActions(actions)).toEqual(["persist", "verb clone"]);
+    expect(after.durable.quarantined).toBe("");
+  });
+
+  test("is cloned instead of quarantined for transactions that it applied from another leader", () => {
+    const [rewinding] = receiveHeartbeat(exLeader({ knownUuids: [SERVER_UUID_A, SERVER_UUID_B] }));
+    const [after] = step(rewinding, { ...rewound, errant: `${SERVER_UUID_B}:9` }, RAFT_STEP_INPUT);
+    expect(after.durable).toMatchObject({ quarantined: "", cloning: true });
+  });
+});
+
+describe("a follower", () => {
+  const fresh = () => sampleRaftState();
+
+  test("re-points while the leader is draining, and persists the term before receiving", () => {
+    const draining = { receivable: false };
+    expect(summariseRaftActions(receiveHeartbeat(fresh(), draining)[1])).toEqual([
+      "persist",
+      "verb follow",
+      `send heartbeatReply ${MEMBER_B}`,
+    ]);
+  });
+
+  test("waits for the leader to enable semi-sync if it is abstaining", () => {
+    const abstainer = sampleRaftState({ durable: { abstain: true } });
+    expect(summariseRaftActions(receiveHeartbeat(abstainer, { receivable: false })[1])).toEqual([
+      `send heartbeatReply ${MEMBER_B}`,
+    ]);
+    expect(summariseRaftActions(receiveHeartbeat(abstainer)[1])).toContain("verb follow");
+  });
+
+  test("immediately reports that it is receiving, because the barrier waits for that", () => {
+    const [asked] = receiveHeartbeat(fresh());
+    const [after, actions] = step(asked, { type: "followed", term: 7 }, RAFT_STEP_INPUT);
+    expect(listSentMessages(actions)).toMatchObject([{ type: "heartbeatReply", receiving: 7 }]);
+    expect(summariseRaftActions(receiveHeartbeat(after)[1])).toEqual([`send heartbeatReply ${MEMBER_B}`]);
+  });
+
+  test("I8: only replies with its own term to a heartbeat from an older term", () => {
+    const [after, actions] = receiveHeartbeat(sampleRaftState({ durable: { term: 9 } }));
+    expect(listSentMessages(actions)).toMatchObject([{ type: "heartbeatReply", term: 9 }]);
+    expect(after.role.role === "follower" && after.role.leader).toBe(undefined);
+  });
+
+  test("I8: stops its receiver before following the leader of a newer term", () => {
+    const state = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_C) } });
+    expect(
+      summariseRaftActions(
+        receiveHeartbeat(state, { term: 8, config: { ...THREE_VOTER_CONFIG, term: 8 } })[1],
+      ),
+    ).toEqual([
+      "verb stopReceiver",
+      "persist", // Term, configuration and the leader it follows in one.
+      "verb follow",
+      `send heartbeatReply ${MEMBER_B}`,
+    ]);
+  });
+
+  test("is cloned if a crash explains its errant GTIDs, and otherwise quarantined", () => {
+    const [asked] = receiveHeartbeat(fresh());
+    expect(
+      summariseRaftActions(
+        step(asked, { type: "diverged", term: 7, errant: `${SERVER_UUID_C}:9` }, RAFT_STEP_INPUT)[1],
+      ),
+    ).toEqual(["persist", "verb clone"]);
+    expect(
+      summariseRaftActions(
+        step(asked, { type: "diverged", term: 7, errant: `${SERVER_UUID_A}:9` }, RAFT_STEP_INPUT)[1],
+      ),
+    ).toEqual(["persist", "tell Diverged"]);
+    const unknown = "99999999-9999-9999-9999-999999999999:1";
+    expect(
+      summariseRaftActions(step(asked, { type: "diverged", term: 7, errant: unknown }, RAFT_STEP_INPUT)[1]),
+    ).toEqual(["persist", "tell Diverged"]);
+  });
+
+  test("restores its previous receivedTerm if following stops at the divergence check", () => {
+    const [asked] = receiveHeartbeat(sampleRaftState({ durable: { receivedTerm: 5 } }));
+    expect(asked.durable.receivedTerm).toBe(7);
+    const [after, actions] = step(
+      asked,
+      { type: "diverged", term: 7, errant: `${SERVER_UUID_C}:9` },
+      RAFT_STEP_INPUT,
+    );
+    expect(after.durable.receivedTerm).toBe(5);
+    expect(listPersistedStates(actions)).toMatchObject([{ receivedTerm: 5, abstain: true }]);
+  });
+
+  describe("that has diverged, with automatic rebuilds enabled", () => {
+    const policy = { clusterId: RAFT_CLUSTER_ID, members: [], initialised: true, rebuildDiverged: true };
+    const diverged = (state: Partial<RaftState> = {}): RaftState =>
+      sampleRaftState({
+        durable: { quarantined: `${SERVER_UUID_A}:9` },
+        state: { intent: policy, ...state },
+      });
+    const calm = { open: true, needed: false, donor: MEMBER_C };
+
+    test("is rebuilt if its errant transactions can be saved", () => {
+      const [after, actions] = receiveHeartbeat(diverged(), calm);
+      expect(summariseRaftActions(actions)).toEqual([
+        "persist",
+        "verb clone",
+        `send heartbeatReply ${MEMBER_B}`,
+      ]);
+      expect(actions[1]).toMatchObject({ verb: { verb: "clone", donor: MEMBER_C, onlyIfKept: true } });
+      expect(
+        step(after, { type: "cloned", term: 7, complete: true }, RAFT_STEP_INPUT)[0].durable.quarantined,
+      ).toBe("");
+    });
+
+    test.each([
+      { name: "without the policy", state: { intent: undefined }, from: calm },
+      { name: "while the leader is not open", state: {}, from: { ...calm, open: false } },
+      { name: "while its vote is needed", state: {}, from: { ...calm, needed: true } },
+      { name: "while no other replica follows", state: {}, from: { ...calm, donor: MEMBER_B } },
+      {
+        name: "within an hour of the last attempt",
+        state: { rebuiltAt: SAMPLE_NOW_MS - 3_599_999 },
+        from: calm,
+      },
+    ])("is not rebuilt $name", ({ state, from }) => {
+      expect(summariseRaftActions(receiveHeartbeat(diverged(state), from)[1])).not.toContain("verb clone");
+    });
+
+    test("is rebuilt again an hour after the last attempt", () => {
+      expect(
+        summariseRaftActions(receiveHeartbeat(diverged({ rebuiltAt: SAMPLE_NOW_MS - 3_600_000 }), calm)[1]),
+      ).toContain("verb clone");
+    });
+  });
+
+  test("restarts a dead mysqld immediately, and a failing one with backoff", () => {
+    const [down, actions] = step(
+      sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
+      { type: "mysqldExited" },
+      RAFT_STEP_INPUT,
+    );
+    expect(summariseRaftActions(actions)).toEqual(["verb startMysqld"]);
+    const [waiting] = step(
+      down,
+      { type: "failed", term: 7, verb: "startMysqld", reason: "x" },
+      RAFT_STEP_INPUT,
+    );
+    expect(waiting.deadlines.retry).toBe(SAMPLE_NOW_MS + 400);
+    expect(reconcileFollowerMysqld(waiting, RAFT_STEP_INPUT)[1]).toEqual([]);
+    expect(
+      summariseRaftActions(step(waiting, { type: "timer" }, { now: SAMPLE_NOW_MS + 400, chance: 0 })[1]),
+    ).toEqual(["verb startMysqld"]);
+  });
+});
+
+describe("cloning", () => {
+  test("the result of a follow action is ignored while a clone is running", () => {
+    const [asked] = receiveHeartbeat(sampleRaftState());
+    const [cloning] = step(asked, { type: "rebuild" }, RAFT_STEP_INPUT);
+    expect(cloning.mysqld).toBe("cloning");
+    const [overtaken, actions] = step(cloning, { type: "followed", term: 7 }, RAFT_STEP_INPUT);
+    expect(summariseRaftActions(actions)).not.toContain("tell MemberJoined");
+    expect(
+      summariseRaftActions(step(overtaken, { type: "cloned", term: 7, complete: true }, RAFT_STEP_INPUT)[1]),
+    ).toContain("verb follow");
+  });
+
+  test("a rebuild request is ignored during a rewind", () => {
+    const [rewinding] = receiveHeartbeat(exLeader());
+    expect(step(rewinding, { type: "rebuild" }, RAFT_STEP_INPUT)).toEqual([rewinding, []]);
+  });
+
+  test("an interrupted clone resumes when a leader makes contact", () => {
+    const state = sampleRaftState({ durable: { cloning: true, abstain: true }, state: { mysqld: "down" } });
+    expect(summariseRaftActions(step(state, started(), RAFT_STEP_INPUT)[1])).toEqual([]);
+    expect(summariseRaftActions(receiveHeartbeat(state)[1])).toContain("verb clone");
+  });
+});
+
+test("MemberJoined is emitted for the first follow after mysqld starts, but not for later re-pointing", () => {
+  const asked = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B, { follow: "asked" }) } });
+  const followed: RaftEvent = { type: "followed", term: 7 };
+  expect(summariseRaftActions(step(asked, followed, RAFT_STEP_INPUT)[1])).toContain("tell MemberJoined");
+  expect(summariseRaftActions(step({ ...asked, joined: true }, followed, RAFT_STEP_INPUT)[1])).not.toContain(
+    "tell MemberJoined",
+  );
+});

@@ -1,0 +1,31 @@
+/** After an aborted clone, an empty member either replays the binary logs or waits for its donor. */
+import { expect, test } from "vitest";
+import { sampleHeartbeat, RAFT_STEP_INPUT, sampleRaftState } from "../../../test/samples/raft";
+import { step, type RaftEvent, type MysqldAction } from "./index";
+
+function afterAborted(
+  aborted: Partial<Extract<RaftEvent, { type: "cloneAborted" }>>,
+): MysqldAction | undefined {
+  const cloning = sampleRaftState({
+    state: { mysqld: "cloning", beforeClone: { abstain: false, cloning: false } },
+  });
+  const [hearing] = step(cloning, { type: "message", message: sampleHeartbeat() }, RAFT_STEP_INPUT);
+  const [state] = step(
+    hearing,
+    { type: "cloneAborted", term: 7, reason: "no donor", ...aborted },
+    RAFT_STEP_INPUT,
+  );
+  const later = { ...RAFT_STEP_INPUT, now: state.deadlines.retry ?? NaN };
+  const heard: RaftEvent = { type: "message", message: sampleHeartbeat() };
+  return step(state, heard, later)[1].flatMap((each) => (each.do === "verb" ? each.verb : []))[0];
+}
+
+test("an empty member replays all binary logs if no donor is available", () => {
+  expect(afterAborted({})).toMatchObject({ verb: "follow", replay: true });
+});
+
+test("an empty member waits for a busy donor instead of replaying the binary logs", () => {
+  const verb = afterAborted({ busy: true });
+  expect(verb).toMatchObject({ verb: "follow" });
+  expect(verb).not.toHaveProperty("replay");
+});

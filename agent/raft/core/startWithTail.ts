@@ -1,0 +1,200 @@
+/**
+ * A previous leader whose mysqld is down may have a tail of unacknowledged commits. Once a leader is elected,
+ * the tail can be truncated in place, but after mysqld has started with it, only a full clone can remove it.
+ * mysqld therefore starts with its tail only if no leader can be elected without this member: a majority,
+ * including itself, has no leader, and the others either cannot elect one or have had several chances. A member
+ * that is isolated from the others waits indefinitely.
+ */
+import { computeElectionQuorum } from "../../../api/plan/quorum";
+import { isMemberResponsive } from "./eligibleMembers";
+import { computeLatestFollowerTimeout } from "./votePromise";
+import { buildVoteRequestFields } from "./logComparison";
+import {
+  startExclusiveMysqldAction,
+  chainSteps,
+  withDeadlines,
+  isVoter,
+  listOtherVoters,
+  persistState,
+  buildSendAction,
+  withoutActions,
+  startMysqldAction,
+  listVoters,
+} from "./state";
+import type {
+  ElectionWait,
+  RaftStepInput,
+  MemberId,
+  PreVoteReply,
+  PreVoteRequest,
+  RaftState,
+  RaftStepResult,
+} from "./types";
+
+/** The flags of a member whose transactions are all known to another leader. */
+export const NO_UNACKNOWLEDGED_TAIL = { tail: false, uncut: false, lossy: undefined } as const;
+
+/** The time that members which restart together may need before one of them can be elected. */
+const RESTART_GRACE_MS = 5_000;
+
+/**
+ * The number of probes, one per minimum election timeout, for which a voter that has not responded is awaited.
+ * After a partition, the connections do not all return at the same moment.
+ */
+const MAX_ROUNDS_FOR_SILENT_VOTERS = 4;
+
+/** The number of probes after which the others are assumed to be unable to elect a leader, although they respond. */
+const MAX_ROUNDS_FOR_ELECTION = 16;
+
+const NEW_ELECTION_WAIT: ElectionWait = { unable: [], rounds: 0, shortRounds: 0 };
+
+/** Called when mysqld has stopped. A leader that holds its lease knows which voters are unavailable. */
+export function beginElectionWait(state: RaftState, { now }: RaftStepInput): ElectionWait {
+  const { role } = state;
+  if (role.role !== "leader" || role.leaseUntil <= now) return NEW_ELECTION_WAIT;
+  const unable = listOtherVoters(state).filter((id) => !isMemberResponsive(state, id, now));
+  return { ...NEW_ELECTION_WAIT, unable };
+}
+
+/** Checks whether this voter is unlikely to help elect anyone but the previous leader. */
+export const cannotHelpElect = ({ dataless, durable, mysqld, shuttingDown }: RaftState): boolean =>
+  shuttingDown || (!dataless && (durable.abstain || (mysqld !== "running" && mysqld !== "starting")));
+
+/**
+ * Returns the time until which a previous leader waits for an elected one. It waits longer just after
+ * starting, because the others may also be starting and committing the tail would cost a clone. A candidate
+ * that needs this member's vote ends the wait early.
+ */
+export function computeLeaderWaitDeadline(state: RaftState, { now }: RaftStepInput): number {
+  const { tuning, startedAt, role } = state;
+  const hasJustStarted = now - startedAt < RESTART_GRACE_MS;
+  const lastCandidacyAt = role.role === "leader" ? computeLatestFollowerTimeout(state, role) : -Infinity;
+  return Math.max(now + tuning.electionMaxMs, lastCandidacyAt) + (hasJustStarted ? RESTART_GRACE_MS : 0);
+}
+
+type CandidacyRequest = Pick<PreVoteRequest, "from" | "standing">;
+
+/** An empty set marks the probe of a previous leader whose mysqld is down. */
+export const isLeaderlessProbe = ({ standing }: CandidacyRequest): boolean => standing.received === "";
+
+/**
+ * This member could vote for the candidate if its mysqld were running. Either a leader is elected soon, or
+ * none can be without this member's vote.
+ */
+export function onVoteRequestWhileDown(
+  state: RaftState,
+  request: CandidacyRequest,
+  { now }: RaftStepInput,
+): RaftState {
+  const { recover } = state.deadlines;
+  return recover === undefined
+    ? state
+    : withDeadlines(withLeaderless(state, request.from, isLeaderlessProbe(request)), {
+        recover: Math.min(recover, now + state.tuning.electionMinMs),
+      });
+}
+
+/**
+ * No elected leader has made contact for an election timeout, either initially or since this member last
+ * queried the voters.
+ */
+export function onLeaderWaitTimeout(state: RaftState, input: RaftStepInput): RaftStepResult {
+  const next = withDeadlines(state, { recover: undefined });
+  if (!isMysqldStartDeferred(next)) return withoutActions(next);
+  if (lacksLeaderlessQuorum(next)) return probeForLeaderlessVoters(next, input);
+  const electionWait = continueElectionWait(next);
+  return electionWait === undefined
+    ? startMysqldWithTail(next)
+    : probeForLeaderlessVoters({ ...next, electionWait }, input);
+}
+
+/** Counts one more probe, or returns undefined if the others will not elect a leader without this member. */
+function continueElectionWait(state: RaftState): ElectionWait | undefined {
+  const { electionWait: wait = NEW_ELECTION_WAIT, leaderless = [], tuning } = state;
+  const quorum = computeElectionQuorum(listVoters(state).length);
+  const able = listOtherVoters(state).filter((id) => !wait.unable.includes(id));
+  if (!tuning.autoFailover || able.length < quorum) return undefined;
+  const shortRounds = able.filter((id) => leaderless.includes(id)).length < quorum ? wait.shortRounds + 1 : 0;
+  return shortRounds > MAX_ROUNDS_FOR_SILENT_VOTERS || wait.rounds >= MAX_ROUNDS_FOR_ELECTION
+    ? undefined
+    : { ...wait, rounds: wait.rounds + 1, shortRounds };
+}
+
+/**
+ * Checks whether mysqld must stay down until a leader makes contact or a majority reports that there is none.
+ */
+export function isMysqldStartDeferred({ mysqld, durable, role, shuttingDown }: RaftState): boolean {
+  const hasNoLeader = role.role !== "leader" && (role.role !== "follower" || role.heard === undefined);
+  return hasNoLeader && mysqld === "down" && durable.tail && !durable.cloning && !shuttingDown;
+}
+
+/**
+ * Crash recovery will commit the tail in the storage engine. That fact is persisted first, because the tail
+ * would otherwise be mistaken for divergence later.
+ */
+export const startMysqldWithTail = (state: RaftState): RaftStepResult =>
+  chainSteps(persistState(withDeadlines(state, { recover: undefined }), { uncut: true }), (current) =>
+    startExclusiveMysqldAction(current, "starting", startMysqldAction(current, { verb: "startMysqld" })),
+  );
+
+/**
+ * Checks whether too few voters are known to have no leader. The others may have one, or may be unreachable.
+ */
+function lacksLeaderlessQuorum(state: RaftState): boolean {
+  const voters = listVoters(state);
+  const known = (state.leaderless ?? []).filter((id) => voters.includes(id));
+  // A non-voter's vote does not count, so no candidate is waiting for it.
+  return !isVoter(state) || known.length + 1 < computeElectionQuorum(voters.length);
+}
+
+/**
+ * Sends a pre-vote with a set that cannot win. A member with a live leader does not reply, whereas one that
+ * could be a candidate does.
+ */
+function probeForLeaderlessVoters(state: RaftState, { now }: RaftStepInput): RaftStepResult {
+  const { term } = state.durable;
+  const requests = (isVoter(state) ? listOtherVoters(state) : []).map((to) =>
+    buildSendAction(state, to, {
+      type: "preVote",
+      ...buildVoteRequestFields(
+        state,
+        { term: term + 1, transfer: 0, cause: "leader-silent" },
+        { lastTerm: 0, received: "" },
+      ),
+    }),
+  );
+  return [
+    withDeadlines({ ...state, leaderless: [] }, { recover: now + state.tuning.electionMinMs }),
+    requests,
+  ];
+}
+
+/**
+ * Handles a reply to that probe. A reply with a newer configuration does not count, because its sender may
+ * have a leader. The sender may now be elected without this member, and the remaining wait leaves time for
+ * that.
+ */
+export const recordLeaderlessVoter = (
+  state: RaftState,
+  { from, config, cannotElect = false }: PreVoteReply,
+): RaftState =>
+  state.deadlines.recover === undefined || config !== undefined
+    ? state
+    : withLeaderless(state, from, cannotElect);
+
+function withLeaderless(state: RaftState, from: MemberId, isUnable: boolean): RaftState {
+  const { electionWait = NEW_ELECTION_WAIT, leaderless = [] } = state;
+  const unable = [...electionWait.unable.filter((id) => id !== from), ...(isUnable ? [from] : [])];
+  return {
+    ...state,
+    leaderless: [...new Set([...leaderless, from])],
+    electionWait: { ...electionWait, unable },
+  };
+}
+
+/**
+ * An administrator is planning quorum loss recovery, and only a running mysqld can report this member's
+ * GTIDs.
+ */
+export const onQuorumRecoveryPlanned = (state: RaftState): RaftStepResult =>
+  isMysqldStartDeferred(state) ? startMysqldWithTail(state) : withoutActions(state);

@@ -1,0 +1,419 @@
+/**
+ * Types of the Raft core, which decides elections, promotion, fencing and the recovery of a previous primary
+ * (protocol.md).
+ *
+ * `step(state, event, input)` is the only entry point. It is pure: it performs no I/O, and time and
+ * randomness come from `input`. It returns the new state and the actions to execute.
+ *
+ * The caller's contract:
+ *
+ *  1. Actions are executed in the order given. A `persist` is flushed to disk before any later `send` of the
+ *     same or a later step (I3, I4), and before the next event is handled. During the write, the caller
+ *     polls `stepWhileSaving` and executes its actions immediately.
+ *  2. A mysqld action (`verb`) is started in order but not awaited. Its result returns as the corresponding
+ *     event, with the `term` that it was started with. Each action has exactly one result, which may be
+ *     `failed`. `clone` also emits `discarded` before it removes data that no leader has. `stopReceiver` and
+ *     `follow` control the same receiver, so the port runs them sequentially, in the order given.
+ *  3. When `durable.term` increases, the caller calls the port's `supersede`. Statements from an older term
+ *     are killed and result in `failed`, which the core ignores. `startMysqld`, `rewind`, `recoverData`,
+ *     `clone` and `fence` are independent of the term: they continue, and their results count in any term.
+ *  4. The caller delivers a `timer` event by `getNextTimerDeadline(state)`. A late event is safe and an early
+ *     one is harmless.
+ *  5. Messages may be lost, duplicated, delayed and reordered, but are never altered (mutual TLS).
+ *  6. `now` never decreases during the life of the process (a monotonic clock). Its values cannot be compared
+ *     between processes.
+ */
+import type { GtidText } from "../../../api/mysql/gtid";
+import type { RaftAction } from "./actions";
+import type {
+  DurableRaftState,
+  IntendedMember,
+  RemovedVoter,
+  ElectionTuning,
+  ZoneDurabilityPolicy,
+} from "./basicTypes";
+import type {
+  ElectionCause,
+  FollowerHealth,
+  HeartbeatMessage,
+  RaftLogSummary,
+  MemberId,
+  PreVoteRequest,
+  RaftTerm,
+  SwitchoverPreparation,
+  VoteRequest,
+} from "../../../api/wire/raft";
+
+export type * from "./actions";
+export type * from "./basicTypes";
+export type * from "../../../api/wire/raft";
+
+// ---------------------------------------------------------------- state
+
+export type MysqldPhase = "down" | "starting" | "running" | "rewinding" | "recovering" | "cloning";
+
+export interface FollowerRole {
+  readonly role: "follower";
+  readonly leader?: MemberId;
+  /** When this member last replied to its leader, or -Infinity if it has not in this term. */
+  readonly answeredAt: number;
+  /**
+   * The promise: for this long after `answeredAt`, the member votes for no other. The lease depends on it
+   * (I7).
+   */
+  readonly patienceMs: number;
+  /** The latest heartbeat from the leader of this term. */
+  readonly heard?: HeartbeatMessage;
+  /** When that leader's first heartbeat arrived. */
+  readonly heardAt?: number;
+  /** What is known about the leader since its heartbeats stopped (leaderStall.ts). */
+  readonly leaderState?: "probed" | "gone";
+  /** Whether a `follow` action is running ("asked") or has succeeded ("done"). */
+  readonly follow: "no" | "asked" | "done";
+  /** The `acknowledge` argument of that action. */
+  readonly acknowledge?: boolean;
+  /** The switchover target, if that action pointed the receiver to it (prepareSwitchover.ts). */
+  readonly via?: MemberId;
+  /**
+   * This member's progress as switchover target: closing mysqld, waiting for the Service update, or ready.
+   */
+  readonly ahead?: "closing" | "published" | "ready";
+  /** The receiver was pointed to this leader before its election and has not been stopped since. */
+  readonly isConnected?: boolean;
+  /** The `receivedTerm` from before the `follow` action. It is restored if the action receives nothing. */
+  readonly receivedBefore?: RaftTerm;
+  /** The marker that an abstaining member is waiting for. */
+  readonly marker?: GtidText;
+  readonly markerAskedAt?: number;
+}
+export interface CandidateRole {
+  readonly role: "preCandidate" | "candidate";
+  /** The requested term: durable.term + 1 for a pre-candidate, and durable.term for a candidate. */
+  readonly term: RaftTerm;
+  /** The log summary that the candidate presents. Absent until its received set has been read. */
+  readonly standing?: RaftLogSummary;
+  readonly votes: readonly MemberId[];
+  /** The term of the leader that sent TimeoutNow, or 0 for an ordinary election. */
+  readonly transfer: RaftTerm;
+  readonly cause: ElectionCause;
+  readonly since: number;
+  /**
+   * The vote that came with TimeoutNow. It counts only if the candidate has the GTIDs in `holds`. `turned`
+   * lists the re-pointed voters, which would have to stop their receivers to vote.
+   */
+  readonly given?: { readonly by: MemberId; readonly holds: GtidText; readonly turned: readonly MemberId[] };
+}
+export type LeaderPhase =
+  | "draining"
+  | "arming"
+  | "gathering"
+  | "barrier"
+  | "leasing"
+  | "opening"
+  | "open"
+  | "quiescing";
+export interface PeerProgress {
+  readonly id: MemberId;
+  /** The highest round that the member replied to. `answeredAt` is when that round was sent. */
+  readonly round: number;
+  readonly answeredAt: number;
+  /** When the member's promise expires, minus the time for fencing. */
+  readonly leaseUntil: number;
+  readonly receiving: RaftTerm;
+  readonly via?: MemberId;
+  readonly received: GtidText;
+  readonly abstain: boolean;
+  readonly canVote: boolean;
+  readonly health?: FollowerHealth;
+  /** The member has executed the elected set and could take over (laggingLeader.ts). */
+  readonly canOpen?: boolean;
+  readonly isCorrupt?: boolean;
+  /** The term and version of the configuration that the member has persisted. */
+  readonly configTerm: RaftTerm;
+  readonly configVersion: number;
+  /** The member has a receiver that acknowledges, or cannot rule that out. */
+  readonly acknowledging: boolean;
+  /**
+   * The send time of the latest round in which the member reported receiving from this leader, or -Infinity.
+   */
+  readonly followedAt: number;
+}
+
+/** A configuration change in progress (membership.ts). */
+export interface ConfigurationChange {
+  readonly kind: "add" | "remove" | "guard";
+  readonly member: MemberId;
+  /**
+   * add: the member nearly catches up (catchingUp), k is raised (raising), the member and others receive a
+   * marker (holding), and the new configuration is distributed (spreading).
+   *
+   * guard, which enables semi-sync (commitMode.ts): k is raised from 0 (raising), others receive a marker
+   * (holding), and the configuration without the lossy flag is distributed (spreading).
+   *
+   * remove: the new configuration is distributed (spreading), the member stops acknowledging (silencing), the
+   * remaining voters receive a marker (holding), and k is lowered (lowering).
+   */
+  readonly stage: "catchingUp" | "raising" | "holding" | "spreading" | "silencing" | "lowering";
+  readonly marker?: GtidText;
+  /** The monotonic time at which this stage started. */
+  readonly since: number;
+}
+/** The voters that must not acknowledge to this leader (zones.ts). */
+export interface ZoneAckRestriction {
+  readonly members: readonly MemberId[];
+  /** The first heartbeat round that carried this list. */
+  readonly since: number;
+  /** No voter in another zone is following, and commits should not wait for one. */
+  readonly isSuspended: boolean;
+}
+
+export interface LeaderRole {
+  readonly role: "leader";
+  readonly phase: LeaderPhase;
+  readonly electedSet: GtidText;
+  readonly electedAt: number;
+  /** When the candidacy began. */
+  readonly electionStartedAt: number;
+  readonly cause: ElectionCause;
+  readonly round: number;
+  /** The send times of recent heartbeat rounds, oldest first. */
+  readonly rounds: readonly { readonly round: number; readonly sentAt: number }[];
+  /** When keep-alive messages were last sent. */
+  readonly keepAliveAt?: number;
+  readonly leaseUntil: number;
+  /** When the lease was last extended. */
+  readonly leaseRenewedAt?: number;
+  /** The lease has expired, and mysqld is suspended until it is renewed. */
+  readonly isSuspended?: boolean;
+  /** The number of known server UUIDs, and the first round that carried that many. */
+  readonly uuids?: { readonly count: number; readonly since: number };
+  readonly peers: Readonly<Record<MemberId, PeerProgress>>;
+  readonly silence?: ZoneAckRestriction;
+  readonly transferTo?: string;
+  /** The switchover preparation that an open leader is waiting for. */
+  readonly turn?: SwitchoverPreparation;
+  /** mysqld's executed set, once it is final. The switchover target must have all of it. */
+  readonly executed?: GtidText;
+  readonly reason: string;
+  /** The k that is set in mysqld. Undefined while a `setAcks` action is running. */
+  readonly acks?: number;
+  /** The number of markers used in this term. */
+  readonly markers: number;
+  /** The number of markers whose commit has not finished. They are written sequentially. */
+  readonly marking: number;
+  readonly change?: ConfigurationChange;
+  /**
+   * The members of `durable.left` for which an `exclude` action is running (`excluding`), was ever started in
+   * this term (`everExcluded`), or has succeeded (`excluded`).
+   */
+  readonly excluding: readonly MemberId[];
+  readonly everExcluded: readonly MemberId[];
+  readonly excluded: readonly MemberId[];
+  /** Account locks that must be removed. `running` means that the `admit` action has been started. */
+  readonly admitting: readonly (RemovedVoter & { readonly running: boolean })[];
+  /** The number of consecutive failed membership actions. None is retried before `pausedUntil`. */
+  readonly failures: number;
+  readonly pausedUntil?: number;
+  /** The number of additions abandoned since the last successful one. */
+  readonly givenUp: number;
+  /** No further change starts before this time. */
+  readonly changeAfter?: number;
+}
+export type RaftRole = FollowerRole | CandidateRole | LeaderRole;
+
+/** A member outside the configuration: a read replica or a future voter. */
+export interface NonVotingMember {
+  readonly id: MemberId;
+  readonly dataless: boolean;
+}
+
+/**
+ * A vote request that is waiting, first for fencing or for mysqld to start, and then for the receiver to
+ * stop.
+ */
+export interface PendingVoteRequest {
+  readonly request: VoteRequest;
+  readonly stage: "waiting" | "stopping";
+}
+
+/** Tracks how regularly the leader's heartbeats have arrived. */
+export interface HeartbeatHistory {
+  readonly leader: MemberId;
+  readonly term: RaftTerm;
+  readonly heardAt: number;
+  /**
+   * The number of heartbeats that were nearly too late in the last minute. `waitFactor` is the timeout
+   * multiplier that the worst of them requires, and `until` is when they stop counting.
+   */
+  readonly lateHeartbeats: number;
+  readonly waitFactor: number;
+  readonly until: number;
+}
+
+/** Consecutive promotions of this member that failed for the same reason. */
+export interface PromotionFailures {
+  /** MySQL's error message. */
+  readonly reason: string;
+  readonly times: number;
+  /** The monotonic time before which the member does not become a candidate. */
+  readonly until: number;
+}
+
+/** The progress of a previous leader that leaves mysqld stopped while the others elect (startWithTail.ts). */
+export interface ElectionWait {
+  /** The voters that are known to be unable to help elect a leader. */
+  readonly unable: readonly MemberId[];
+  /** The number of probes that found a quorum without a leader. */
+  readonly rounds: number;
+  /** The number of consecutive such probes in which too few voters responded to elect without this member. */
+  readonly shortRounds: number;
+}
+
+/** Consecutive clones that were aborted. */
+export interface AbortedClones {
+  readonly times: number;
+  /** The monotonic time before which no clone is attempted. */
+  readonly until: number;
+  /** The reasons that have already been reported in an event. */
+  readonly causes: readonly string[];
+}
+
+export interface RaftState {
+  readonly durable: DurableRaftState;
+  /** True for a witness, which has no mysqld, starts no mysqld actions and is never a candidate. */
+  readonly dataless: boolean;
+  /** The data was restored from a backup and the member has no cluster yet, so it forms one alone. */
+  readonly restored?: boolean;
+  readonly role: RaftRole;
+  readonly tuning: ElectionTuning;
+  readonly startedAt: number;
+  readonly mysqld: MysqldPhase;
+  /**
+   * mysqld may be open for writes, or may still return OK for commits from this member's term. It must be
+   * fenced before any vote.
+   */
+  readonly writable: boolean;
+  /** A `fence` action is running. */
+  readonly fencing: boolean;
+  readonly serverUuid: string;
+  /**
+   * The last observed received set. It is exact immediately after `receiverStopped`, and otherwise a hint.
+   */
+  readonly received: GtidText;
+  /** The last observed executed set, which is only a hint. */
+  readonly executed: GtidText;
+  /** The supervisor can suspend mysqld, so an expired lease need not end this member's leadership. */
+  readonly canSuspend?: boolean;
+  /** The monotonic time of the last poll of mysqld. */
+  readonly observedAt?: number;
+  readonly health: FollowerHealth;
+  /** InnoDB has reported a corrupt page in this member's data (corruption.ts). */
+  readonly isCorrupt?: boolean;
+  /** When this member's election timeout first passed since it last knew a leader. */
+  readonly leaderlessSince?: number;
+  readonly ballot?: PendingVoteRequest;
+  /** The member that will receive TimeoutNow once the local mysqld is closed. */
+  readonly successor?: {
+    readonly id: MemberId;
+    readonly term: RaftTerm;
+    readonly cause: ElectionCause;
+  };
+  readonly heartbeats?: HeartbeatHistory;
+  /** The cause of the election according to its candidates. It is used only in reports. */
+  readonly cause?: ElectionCause;
+  /** Pre-votes that wait for a `readReceived`. */
+  readonly preVotes: readonly PreVoteRequest[];
+  /**
+   * The voters that reported having no leader since this member's mysqld went down or since its last probe.
+   */
+  readonly leaderless?: readonly MemberId[];
+  /** How long this member has given the others to elect a leader without it. */
+  readonly electionWait?: ElectionWait;
+  /** The latest intent. Undefined until one arrives. */
+  readonly intent?: {
+    readonly clusterId: string;
+    readonly members: readonly IntendedMember[];
+    readonly initialised: boolean;
+    /** The pods are about to stop, so no member may be the leader. */
+    readonly stopped?: boolean;
+    /** A diverged member is rebuilt automatically. */
+    readonly rebuildDiverged?: boolean;
+    /** The cluster may be bootstrapped only from the data of its backup. */
+    readonly restored?: boolean;
+    /** Commits should be stored in two zones. */
+    readonly zones?: ZoneDurabilityPolicy;
+    /** Commits should not wait for replicas. `waitMs` is how long to wait for a failed primary. */
+    readonly lossy?: { readonly waitMs: number };
+    /** When the list of members last changed. */
+    readonly since?: number;
+  };
+  /** The latest `hello` from each member without a configuration, by instance name. */
+  readonly hellos: Readonly<
+    Record<
+      string,
+      { readonly id: MemberId; readonly empty: boolean; readonly dataless: boolean; readonly at: number }
+    >
+  >;
+  /** Members outside the configuration that replicate (learners). */
+  readonly observers: readonly NonVotingMember[];
+  /** This member's receiver may be running and acknowledging. */
+  readonly acknowledging: boolean;
+  readonly shuttingDown: boolean;
+  /** The `exit` action was emitted: mysqld is stopping, and the process will then exit. */
+  readonly ended: boolean;
+  /** The GTID sets already reported as discarded by a clone. A retried clone finds the same ones. */
+  readonly discarded?: readonly GtidText[];
+  /** The flags that the running clone overwrote. They are restored if it aborts with the data intact. */
+  readonly beforeClone?: Pick<DurableRaftState, "abstain" | "cloning">;
+  readonly refusedClones?: AbortedClones;
+  /** The member was cloned and has not followed a leader since. */
+  readonly copied?: boolean;
+  /**
+   * No donor has been available since the member last followed, so it replays the binary logs however long
+   * they are.
+   */
+  readonly replays?: boolean;
+  /** When the last automatic rebuild of diverged data started. */
+  readonly rebuiltAt?: number;
+  /**
+   * The data directory is missing or empty and no other voter could have a copy, so the member waits for the
+   * data to be put back.
+   */
+  readonly dataLost?: boolean;
+  /** The member has followed since mysqld started, so following another leader is not reported again. */
+  readonly joined: boolean;
+  /** The number of consecutive failed mysqld actions, which determines the retry delay. */
+  readonly failures: number;
+  /** The error from the last failed start, rewind or clone, which tells users why mysqld is not running. */
+  readonly startError?: string;
+  /** This member's failed promotions. Cleared when any leader opens. */
+  readonly promotionFailures?: PromotionFailures;
+  readonly deadlines: RaftDeadlines;
+}
+
+/** The monotonic times at which the core needs a `timer` event. */
+export interface RaftDeadlines {
+  /** When to become a candidate, or to repeat a stuck candidacy. */
+  readonly election?: number;
+  readonly heartbeat?: number;
+  readonly lease?: number;
+  /**
+   * When a previous leader that has found no elected leader probes the voters, or starts mysqld with its
+   * tail.
+   */
+  readonly recover?: number;
+  readonly hello?: number;
+  /** When a follower checks on a leader whose heartbeat is overdue. */
+  readonly probe?: number;
+  /** When to retry a failed mysqld action. */
+  readonly retry?: number;
+  /** When a switchover or shutdown times out. */
+  readonly transfer?: number;
+  /**
+   * On the leader, when switchover preparation times out. On the target, when the Service is assumed to point
+   * to it.
+   */
+  readonly turn?: number;
+}
+
+export type RaftStepResult = readonly [state: RaftState, actions: readonly RaftAction[]];

@@ -1,0 +1,192 @@
+import { describe, expect, test } from "vitest";
+import {
+  MEMBER_A,
+  MEMBER_B,
+  MEMBER_C,
+  sampleFollowerRole,
+  sampleHeartbeat,
+  sampleHeartbeatReply,
+  RAFT_STEP_INPUT,
+  sampleLeaderState,
+  sampleRaftState,
+  SAMPLE_NOW_MS,
+  samplePeerState,
+  listPersistedStates,
+  listSentMessages,
+  SAMPLE_RAFT_TUNING,
+} from "../../../test/samples/raft";
+import { getElectionTimeoutMultiplier, recordHeartbeatArrival } from "./votePromise";
+import { step } from "./index";
+import type { HeartbeatHistory, LeaderRole, RaftState, RaftStepResult } from "./index";
+
+const { electionMinMs, leaseMs } = SAMPLE_RAFT_TUNING;
+const fenceMs = electionMinMs - leaseMs;
+
+const of = (from: string, term = 7) => ({ from, term });
+
+/** Simulates heartbeats with the given gaps, as fractions of the minimum election timeout. */
+function simulateHeartbeats(...gaps: number[]): { history: HeartbeatHistory; now: number } {
+  let now = SAMPLE_NOW_MS;
+  let history = recordHeartbeatArrival(undefined, of(MEMBER_B), SAMPLE_RAFT_TUNING, now);
+  for (const silence of gaps)
+    history = recordHeartbeatArrival(
+      history,
+      of(MEMBER_B),
+      SAMPLE_RAFT_TUNING,
+      (now += silence * electionMinMs),
+    );
+  return { history, now };
+}
+
+describe("the election timeout multiplier", () => {
+  test.each([
+    { what: "on time", silences: [0.25, 0.25, 0.25], pace: 1 },
+    { what: "late once", silences: [0.25, 0.7, 0.25], pace: 1 },
+    { what: "late twice", silences: [0.7, 0.25, 0.7], pace: 2 },
+    { what: "late twice, once beyond the minimum timeout", silences: [0.7, 1.1, 0.25], pace: 4 },
+    { what: "absent for longer than any promise", silences: [0.7, 4.1, 0.25, 9], pace: 1 },
+    { what: "on time again for a minute", silences: [0.7, 0.7, ...Array<number>(500).fill(0.25)], pace: 1 },
+  ])("is $pace when heartbeats are $what", ({ silences, pace }) => {
+    const { history, now } = simulateHeartbeats(...silences);
+    expect(
+      getElectionTimeoutMultiplier({ heartbeats: history, role: sampleFollowerRole(MEMBER_B) }, now),
+    ).toBe(pace);
+  });
+
+  test("ignores the gap before a new leader's first heartbeat", () => {
+    const { history, now } = simulateHeartbeats(0.7);
+    const next = recordHeartbeatArrival(history, of(MEMBER_C), SAMPLE_RAFT_TUNING, now + electionMinMs);
+    expect(next).toMatchObject({ leader: MEMBER_C, lateHeartbeats: 1 });
+  });
+
+  test("ignores the gap before the same leader's first heartbeat in a new term", () => {
+    const { history, now } = simulateHeartbeats(0.7);
+    const next = recordHeartbeatArrival(history, of(MEMBER_B, 9), SAMPLE_RAFT_TUNING, now + electionMinMs);
+    expect(next).toMatchObject({ leader: MEMBER_B, term: 9, lateHeartbeats: 1 });
+  });
+});
+
+test("late heartbeats do not extend the election timeout while the local mysqld is starting", () => {
+  const after = (mysqld: RaftState["mysqld"], dataless = false): number => {
+    let now = SAMPLE_NOW_MS;
+    let state = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B), mysqld, dataless } });
+    for (const silence of [0, 0.7, 0.7, 0.25]) {
+      now += silence * electionMinMs;
+      state = { ...receiveHeartbeat(state, now)[0], mysqld };
+    }
+    return getElectionTimeoutMultiplier(state, now);
+  };
+  expect([after("running"), after("starting"), after("rewinding"), after("cloning")]).toEqual([2, 1, 1, 1]);
+  expect(after("down", true)).toBe(2); // A witness.
+});
+
+/** Delivers a heartbeat from b to a follower. */
+const receiveHeartbeat = (state: RaftState, now = SAMPLE_NOW_MS): RaftStepResult =>
+  step(state, { type: "message", message: sampleHeartbeat({ from: MEMBER_B }) }, { ...RAFT_STEP_INPUT, now });
+
+const promised = ([, actions]: RaftStepResult): number | undefined =>
+  listSentMessages(actions).flatMap((one) => (one.type === "heartbeatReply" ? [one.patienceMs] : []))[0];
+
+describe("a follower's promise", () => {
+  const slowTuning = {
+    ...SAMPLE_RAFT_TUNING,
+    electionMinMs: 5 * electionMinMs,
+    electionMaxMs: 6 * electionMinMs,
+  };
+
+  test("is extended only in the reply after the longer value has been persisted", () => {
+    const state = sampleRaftState({
+      durable: { patienceMs: electionMinMs },
+      state: { role: sampleFollowerRole(MEMBER_B), tuning: slowTuning },
+    });
+    const first = receiveHeartbeat(state);
+    expect(promised(first)).toBe(electionMinMs);
+    expect(first[1].map((action) => action.do)).toEqual(["send", "persist"]);
+    expect(listPersistedStates(first[1])[0]).toMatchObject({ patienceMs: slowTuning.electionMinMs });
+    expect(promised(receiveHeartbeat(first[0], SAMPLE_NOW_MS + 100))).toBe(slowTuning.electionMinMs);
+  });
+
+  test("has the maximum length only while the leader cannot be replaced", () => {
+    const needed = sampleHeartbeat({ from: MEMBER_B, needed: true });
+    const first = step(
+      sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
+      { type: "message", message: needed },
+      RAFT_STEP_INPUT,
+    );
+    expect(listPersistedStates(first[1]).at(-1)).toMatchObject({ patienceMs: 4 * electionMinMs });
+    const next = step(
+      first[0],
+      { type: "message", message: needed },
+      { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 100 },
+    );
+    expect(promised(next)).toBe(4 * electionMinMs);
+    // The leader can be replaced again, so the existing promise is honoured but not extended.
+    expect(promised(receiveHeartbeat(next[0], SAMPLE_NOW_MS + 200))).toBe(4 * electionMinMs - 100);
+    expect(promised(receiveHeartbeat(next[0], SAMPLE_NOW_MS + 4 * electionMinMs))).toBe(electionMinMs);
+  });
+
+  test("is shortened only after the longer promise has expired", () => {
+    const role = sampleFollowerRole(MEMBER_B, {
+      answeredAt: SAMPLE_NOW_MS - 100,
+      patienceMs: slowTuning.electionMinMs,
+    });
+    const first = receiveHeartbeat(
+      sampleRaftState({ durable: { patienceMs: slowTuning.electionMinMs }, state: { role } }),
+    );
+    expect(promised(first)).toBe(slowTuning.electionMinMs - 100);
+    expect(listPersistedStates(first[1])).toEqual([]);
+    const later = receiveHeartbeat(first[0], SAMPLE_NOW_MS + slowTuning.electionMinMs);
+    expect(promised(later)).toBe(electionMinMs);
+    expect(listPersistedStates(later[1])[0]).toMatchObject({ patienceMs: electionMinMs });
+  });
+});
+
+describe("the leader's lease", () => {
+  const lease = (state: RaftState, ...replies: Parameters<typeof sampleHeartbeatReply>[]): number => {
+    const after = replies.reduce(
+      (current, reply) => step(current, sampleHeartbeatReply(...reply), RAFT_STEP_INPUT)[0],
+      state,
+    );
+    return (after.role as LeaderRole).leaseUntil;
+  };
+  const sentAt = SAMPLE_NOW_MS - 10;
+  const silent = sampleLeaderState({
+    leaseUntil: SAMPLE_NOW_MS,
+    peers: {
+      [MEMBER_B]: samplePeerState(MEMBER_B, { leaseUntil: -Infinity }),
+      [MEMBER_C]: samplePeerState(MEMBER_C, { leaseUntil: -Infinity }),
+    },
+  });
+
+  test("lasts as long as a majority has promised, regardless of the leader's settings", () => {
+    expect(lease(silent, [MEMBER_B, { patienceMs: 300 }])).toBe(sentAt + 300 - fenceMs);
+    expect(lease(silent, [MEMBER_B, { patienceMs: 2_400 }])).toBe(sentAt + 2_400 - fenceMs);
+    expect(lease(silent, [MEMBER_B, { patienceMs: 300 }], [MEMBER_C, { patienceMs: 700 }])).toBe(
+      sentAt + 700 - fenceMs,
+    );
+  });
+
+  test("needs promises from two followers if there are five voters", () => {
+    const [d, e] = ["shop-3.dddd", "shop-4.eeee"];
+    const config = { term: 7, version: 1, voters: [MEMBER_A, MEMBER_B, MEMBER_C, d, e], witnesses: [], k: 2 };
+    const five = { ...silent, durable: { ...silent.durable, config } };
+    expect(lease(five, [MEMBER_B, { patienceMs: 2_400 }])).toBe(SAMPLE_NOW_MS);
+    expect(lease(five, [MEMBER_B, { patienceMs: 2_400 }], [MEMBER_C, { patienceMs: 600 }])).toBe(
+      sentAt + 600 - fenceMs,
+    );
+  });
+});
+
+test("I7: a promise from before a restart stays persisted and delays the member's candidacy", () => {
+  const long = 4 * electionMinMs;
+  const restarted = sampleRaftState({
+    durable: { patienceMs: long },
+    state: { startedAt: SAMPLE_NOW_MS - 100 },
+  });
+  const hear = (now: number): RaftStepResult =>
+    step(restarted, { type: "message", message: sampleHeartbeat() }, { now, chance: 0 });
+  const [heard] = hear(SAMPLE_NOW_MS);
+  expect(heard.durable.patienceMs).toBe(long);
+  expect(heard.deadlines.election).toBe(SAMPLE_NOW_MS - 100 + long);
+  expect(hear(SAMPLE_NOW_MS - 100 + long)[0].durable.patienceMs).toBe(electionMinMs);
+});

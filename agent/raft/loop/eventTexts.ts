@@ -1,0 +1,104 @@
+/** Converts the core's announcements to Kubernetes events. The reasons are in api/kinds/events.ts. */
+import { EVENT_TYPE_BY_REASON } from "../../../api/kinds/events";
+import { getInstanceName } from "../../../api/kinds/names";
+import type { FailoverRecord } from "../../../api/wire/memberStatus";
+import { ELECTION_REASONS } from "../core";
+import type { RaftAnnouncement } from "../core/types";
+import type { KubernetesEventText } from "../../topology/dependencies";
+
+/** A long GTID set would not fit in an event's 1,024 characters. The log has the full set. */
+const MAX_GTIDS_LENGTH = 400;
+const MAX_REASON_LENGTH = 400;
+
+type AnnouncedReason = Exclude<RaftAnnouncement["what"], "VerbFailed">;
+type EventAnnouncement = RaftAnnouncement & { readonly what: AnnouncedReason };
+type MessageBuilders = {
+  readonly [W in AnnouncedReason]: (
+    announcement: RaftAnnouncement & { readonly what: W },
+    instance: string,
+  ) => string;
+};
+
+const FAILURE_TEXTS: Readonly<Partial<Record<FailoverRecord["reason"], string>>> = {
+  ...ELECTION_REASONS,
+  transfer: undefined,
+};
+
+const MESSAGE_BUILDERS: MessageBuilders = {
+  PrimaryElected: ({ term, reason }, instance) =>
+    `${instance} was elected primary in term ${term} (${reason})`,
+  SwitchedOver: ({ term, reason }, instance) => formatTakeover(instance, term, reason),
+  FailedOver: ({ term, reason }, instance) => formatTakeover(instance, term, reason),
+  SwitchoverDropped: ({ reason }, instance) =>
+    `${instance} accepted a switchover request but had to cancel it: ${reason}`,
+  Fenced: ({ term, reason }, instance) =>
+    `${instance} stopped accepting writes in term ${term}: ${reason.slice(0, MAX_REASON_LENGTH)}`,
+  Rewound: ({ gtids, kept }, instance) =>
+    `${instance} discarded unacknowledged transactions in order to rejoin: ${truncateGtids(gtids)}${formatSavedCopy(kept)}`,
+  TransactionsDiscarded: ({ gtids, kept }, instance) =>
+    `${instance} is being cloned, which discards transactions that are not on the primary: ${truncateGtids(gtids)}${formatSavedCopy(kept)}`,
+  Diverged: ({ gtids }, instance) =>
+    `${instance} has errant transactions that are not on the primary and were not caused by a crash: ${truncateGtids(gtids)}; see docs/recover.md`,
+  Cloned: ({ donor }, instance) => `${instance} was cloned from ${getInstanceName(donor)}`,
+  RecoveredAfterPowerLoss: (_announcement, instance) =>
+    `${instance} recovered its data after a power loss and is catching up without a clone`,
+  PowerLossRecoveryFailed: ({ reason }, instance) =>
+    `${instance} needs a clone after a power loss: ${reason.slice(0, MAX_REASON_LENGTH)}`,
+  CloneFailed: ({ reason }, instance) =>
+    `Cloning data to ${instance} failed and will be retried: ${reason.slice(0, MAX_REASON_LENGTH)}`,
+  MemberJoined: ({ member, term }) => `${getInstanceName(member)} joined the cluster in term ${term}`,
+  MemberRemoved: ({ member, term }) =>
+    `${getInstanceName(member)} was removed from the cluster's voters in term ${term}`,
+  Recovered: ({ clusterId, former }, instance) =>
+    `Recovered from quorum loss: ${instance} is now the only member of cluster ${clusterId}. ` +
+    `Transactions that existed only on the other members of cluster ${former} are lost.`,
+  WritesBlocked: ({ by }, instance) => `Writes on ${instance} are waiting for ${by}`,
+};
+
+/** Returns undefined for announcements that are only logged. `election` is the last one that this member won. */
+export function buildAnnouncementEvent(
+  announcement: RaftAnnouncement,
+  instance: string,
+  election?: Pick<FailoverRecord, "term" | "reason">,
+): KubernetesEventText | undefined {
+  if (announcement.what === "VerbFailed") return undefined; // It is retried, logged and counted in metrics.
+  const reported = applyRecordedReason(announcement, election);
+  // TypeScript cannot infer that the index and the announcement have the same kind.
+  const text = MESSAGE_BUILDERS[reported.what] as (
+    announcement: RaftAnnouncement,
+    instance: string,
+  ) => string;
+  return {
+    type: EVENT_TYPE_BY_REASON[reported.what],
+    reason: reported.what,
+    message: text(reported, instance),
+  };
+}
+
+/**
+ * The core knows only the cause of the last election, whereas the record covers the whole outage. The core
+ * also treats every election after the first as a failover, even if there was no primary to replace.
+ */
+function applyRecordedReason(
+  announcement: EventAnnouncement,
+  election: Pick<FailoverRecord, "term" | "reason"> | undefined,
+): EventAnnouncement {
+  if (announcement.what !== "FailedOver" && announcement.what !== "SwitchedOver") return announcement;
+  if (election?.term !== announcement.term) return announcement;
+  if (election.reason === "restart")
+    return { ...announcement, what: "PrimaryElected", reason: "after a restart" };
+  const reason = FAILURE_TEXTS[election.reason];
+  if (reason === undefined || announcement.reason.includes(reason)) return announcement;
+  return { ...announcement, what: "FailedOver", reason };
+}
+
+const formatTakeover = (instance: string, term: number, reason: string): string =>
+  `${instance} took over as primary in term ${term} (${reason})`;
+
+/** `kept` says where a copy is on the member's volume, or why there is none. */
+const formatSavedCopy = (kept: string): string => (kept === "" ? "" : `; ${kept}`);
+
+function truncateGtids(gtids: string): string {
+  if (gtids === "") return "GTIDs unknown";
+  return gtids.length <= MAX_GTIDS_LENGTH ? gtids : `${gtids.slice(0, MAX_GTIDS_LENGTH)}...`;
+}

@@ -1,0 +1,63 @@
+/** Derives the topology-independent view of this member from the Raft state. */
+import { getKnownLeader, isSoleVoter } from "../core";
+import type { RaftRole, RaftState } from "../core/types";
+import type { LeadershipStage, MemberSummary } from "../../topology/member";
+import { getMemberRole, isServingAsReplica } from "./serving";
+
+export function summariseRaftMember(state: RaftState): MemberSummary {
+  const { durable, role, health } = state;
+  const leader = getKnownLeader(state);
+  return {
+    id: durable.memberId,
+    clusterId: durable.clusterId,
+    formerClusterIds: durable.former,
+    role: getMemberRole(state),
+    epoch: durable.term,
+    leadership: getLeadershipStage(role),
+    stage: getElectionStage(state),
+    writers: leader === undefined ? [] : [leader],
+    answeredAt: role.role === "follower" && Number.isFinite(role.answeredAt) ? role.answeredAt : undefined,
+    isLeaderOpen: role.role === "follower" && role.heard?.open === true,
+    leaseUntil: getLeaseEnd(state),
+    isMysqldDown: state.mysqld !== "running",
+    electionCause: role.role === "follower" ? state.ballot?.request.cause : role.cause,
+    cause: role.role === "leader" ? role.cause : undefined,
+    mayWrite: role.role === "leader" || state.writable,
+    handsOver: role.role === "leader" && role.turn !== undefined,
+    isEnding: state.shuttingDown,
+    configuration: buildConfiguration(state),
+    servesReads: isServingAsReplica(state),
+    lagMs: health.lagMs,
+  };
+}
+
+/** Returns the member's state in one word, such as "follower", "candidate", "draining" or "open". */
+export function getElectionStage({ role }: RaftState): string {
+  return role.role === "leader" ? role.phase : role.role;
+}
+
+/** The lease of the only voter does not expire. */
+export function getLeaseEnd(state: RaftState): number | undefined {
+  if (state.role.role !== "leader") return undefined;
+  return isSoleVoter(state) ? Infinity : state.role.leaseUntil;
+}
+
+function getLeadershipStage(role: RaftRole): LeadershipStage {
+  switch (role.role) {
+    case "follower":
+      return "none";
+    case "preCandidate":
+      return "asks";
+    case "candidate":
+      return "stands";
+    case "leader":
+      if (role.phase === "open") return "open";
+      return role.phase === "quiescing" ? "ending" : "won";
+  }
+}
+
+function buildConfiguration({ durable }: RaftState): MemberSummary["configuration"] {
+  if (!durable.config) return undefined;
+  const { term, version, voters, witnesses, k } = durable.config;
+  return { term, version, voters, witnesses, k };
+}

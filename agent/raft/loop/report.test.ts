@@ -1,0 +1,480 @@
+import { describe, expect, test } from "vitest";
+import { createDurableRaftState, createInitialRaftState, computeElectionTuning, step } from "../core";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import {
+  sampleLeaderRole,
+  samplePeerState as samplePeer,
+  sampleVoteRequest,
+} from "../../../test/samples/raft";
+import type {
+  DurableRaftState,
+  FollowerRole,
+  LeaderRole,
+  PeerProgress,
+  RaftEvent,
+  RaftState,
+} from "../core/types";
+import { isRaftMemberReady, getMemberRole, isServingAsPrimary, isServingAsReplica } from "./serving";
+import { buildMemberStatus } from "../../http/status";
+import { EMPTY_MEMBER_HISTORY, recordLeadershipTransition } from "../../topology/history";
+import { summariseRaftMember } from "./member";
+import { buildRaftStatusReport } from "./report";
+import { describeRaftPhase } from "./phase";
+
+const tuning = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
+const voters = ["shop-0.a", "shop-1.b", "shop-2.c"];
+const config = { term: 3, version: 1, voters, witnesses: [], k: 1 };
+const intent = {
+  clusterId: "x",
+  members: ["shop-0", "shop-1", "shop-2"].map((name) => ({ name, role: "voter" as const })),
+  initialised: false,
+};
+
+/** Returns one of three voters in term 3, with a running mysqld. */
+function voter(change: Partial<RaftState> & { readonly on?: Partial<DurableRaftState> } = {}): RaftState {
+  const { on, ...rest } = change;
+  const durable: DurableRaftState = {
+    ...createDurableRaftState("shop-0.a"),
+    clusterId: "x",
+    term: 3,
+    config,
+    ...on,
+  };
+  return {
+    ...createInitialRaftState(durable, tuning),
+    mysqld: "running",
+    health: { serving: true, lagMs: 0, address: "10.0.0.1" },
+    ...rest,
+  };
+}
+const follower = (change: Partial<FollowerRole> = {}): FollowerRole => ({
+  role: "follower",
+  leader: "shop-1.b",
+  answeredAt: 900,
+  patienceMs: 600,
+  follow: "done",
+  ...change,
+});
+const leader = (phase: LeaderRole["phase"], change: Partial<LeaderRole> = {}): LeaderRole =>
+  sampleLeaderRole({ phase, leaseUntil: 1500, peers: {}, ...change });
+const vote = sampleVoteRequest({ from: "shop-2.c", term: 4 });
+
+const phases: { name: string; state: RaftState; lagMs?: number; says: string }[] = [
+  {
+    name: "no intent",
+    state: voter({ on: { config: undefined } }),
+    says: "waiting for the initial configuration from the controller",
+  },
+  {
+    name: "bootstrap",
+    state: voter({
+      on: { config: undefined },
+      intent,
+      hellos: { "shop-1": { id: "shop-1.b", empty: true, dataless: false, at: 0 } },
+    }),
+    says: "waiting for shop-2 to form the new cluster",
+  },
+  {
+    name: "bootstrap, mysqld not up",
+    state: voter({ on: { config: undefined }, intent, mysqld: "starting" }),
+    says: "initialising the data directory and starting mysqld",
+  },
+  {
+    name: "bootstrap from a backup",
+    state: voter({ on: { config: undefined }, intent: { ...intent, restored: true }, restored: true }),
+    says: "forming the new cluster from the restored backup",
+  },
+  {
+    name: "bootstrap from a missing backup",
+    state: voter({ on: { config: undefined }, intent: { ...intent, restored: true } }),
+    says: "waiting for the cluster's initial backup to be restored onto this volume",
+  },
+  {
+    name: "new member",
+    state: voter({ on: { config: undefined }, intent: { ...intent, initialised: true } }),
+    says: "waiting for the primary to add this member to the cluster",
+  },
+  { name: "following", state: voter({ role: follower() }), says: "replicating from shop-1" },
+  {
+    name: "lagging",
+    state: voter({ role: follower() }),
+    lagMs: 12_340,
+    says: "replicating from shop-1, 12.3 s behind",
+  },
+  {
+    name: "re-pointing",
+    state: voter({ role: follower({ follow: "asked" }) }),
+    says: "pointing replication to shop-1",
+  },
+  {
+    name: "not following yet",
+    state: voter({ role: follower({ follow: "no" }) }),
+    says: "waiting to start replication from shop-1",
+  },
+  {
+    name: "leaderless",
+    state: voter({ role: follower({ leader: undefined }) }),
+    says: "no primary is reachable yet",
+  },
+  {
+    name: "data lost",
+    state: voter({ mysqld: "starting", dataLost: true }),
+    says: "the data directory is missing or empty, and no other voter has a copy; unavailable until you put the data back",
+  },
+  {
+    name: "abstaining",
+    state: voter({ role: follower(), on: { abstain: true } }),
+    says: "replicating from shop-1; cannot be elected until it has caught up",
+  },
+  {
+    name: "voting",
+    state: voter({ role: follower(), ballot: { request: vote, stage: "stopping" } }),
+    says: "handling a vote request from shop-2 in term 4",
+  },
+  {
+    name: "witness",
+    state: voter({
+      role: follower(),
+      mysqld: "down",
+      on: { config: { ...config, witnesses: ["shop-0.a"] } },
+    }),
+    says: "witness; connected to shop-1, the primary in term 3",
+  },
+  {
+    name: "pre-candidate",
+    state: voter({
+      role: {
+        role: "preCandidate",
+        term: 4,
+        votes: ["shop-0.a"],
+        transfer: 0,
+        cause: "leader-silent",
+        since: 0,
+      },
+    }),
+    says: "no primary is reachable; checking whether it could be elected in term 4 (1 of 2 votes)",
+  },
+  {
+    name: "candidate",
+    state: voter({
+      role: {
+        role: "candidate",
+        term: 4,
+        votes: ["shop-0.a"],
+        transfer: 0,
+        cause: "leader-silent",
+        since: 0,
+      },
+    }),
+    says: "requesting votes to become primary in term 4 (1 of 2 votes)",
+  },
+  {
+    name: "draining",
+    state: voter({ role: leader("draining") }),
+    says: "elected in term 3; applying its relay log",
+  },
+  {
+    name: "arming",
+    state: voter({ role: leader("arming") }),
+    says: "elected in term 3; enabling semi-synchronous replication",
+  },
+  {
+    name: "gathering",
+    state: voter({ role: leader("gathering") }),
+    says: "elected in term 3; waiting for 1 replica to connect",
+  },
+  {
+    name: "barrier",
+    state: voter({ role: leader("barrier"), on: { config: { ...config, k: 2 } } }),
+    says: "elected in term 3; waiting for 2 replicas to acknowledge its first transaction",
+  },
+  {
+    name: "leasing",
+    state: voter({ role: leader("leasing") }),
+    says: "elected in term 3; waiting for a majority to confirm its lease",
+  },
+  {
+    name: "opening",
+    state: voter({ role: leader("opening") }),
+    says: "elected in term 3; opening for writes",
+  },
+  { name: "open", state: voter({ role: leader("open") }), says: "primary in term 3, open for writes" },
+  {
+    name: "quiescing",
+    state: voter({ role: leader("quiescing", { transferTo: "shop-2" }), shuttingDown: true }),
+    says: "switching over to shop-2 in term 3; waiting for pending commits to finish",
+  },
+  { name: "shutting down", state: voter({ role: follower(), shuttingDown: true }), says: "shutting down" },
+  {
+    name: "diverged",
+    state: voter({ role: follower(), on: { quarantined: "u:1-3" } }),
+    says: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt",
+  },
+  {
+    name: "diverged, with automatic rebuilds",
+    state: {
+      ...voter({ role: follower(), on: { quarantined: "u:1-3" } }),
+      intent: { clusterId: "c", members: [], initialised: true, rebuildDiverged: true },
+    },
+    says: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt, which is attempted once per hour (failover.onDivergence)",
+  },
+  { name: "cloning", state: voter({ mysqld: "cloning" }), says: "cloning data from another member" },
+  {
+    name: "rewinding",
+    state: voter({ mysqld: "rewinding" }),
+    says: "discarding transactions that are not on the new primary before starting mysqld",
+  },
+  { name: "starting", state: voter({ mysqld: "starting" }), says: "starting mysqld" },
+  { name: "down", state: voter({ mysqld: "down" }), says: "mysqld is down and about to be started" },
+  {
+    name: "failed start",
+    state: voter({ mysqld: "down", startError: "mysqld ended while starting: unknown variable 'x=1'" }),
+    says: "mysqld ended while starting: unknown variable 'x=1'; retrying",
+  },
+  {
+    name: "failed promotion",
+    state: voter({
+      role: { ...follower(), leader: undefined },
+      promotionFailures: { reason: "no", times: 3, until: 9 },
+    }),
+    says: "no primary is reachable yet; was elected primary but failed to open for writes: no",
+  },
+  {
+    name: "ex-primary",
+    state: voter({ mysqld: "down", deadlines: { recover: 2000 } }),
+    says: "was primary when mysqld stopped; mysqld will start once a new primary makes contact or a majority confirms that there is none",
+  },
+];
+
+test("the phase quotes MySQL's replication error", () => {
+  const broken = "Error 'Table 't' already exists' on query. Default database: 'app'.";
+  expect(describeRaftPhase(voter({ role: follower() }), { broken })).toBe(
+    "replication from shop-1 failed and is being retried: Error 'Table 't' already exists' on query. Default database: 'app'.",
+  );
+});
+
+test("a primary's phase says what is blocking writes, and since when", () => {
+  const by = "the global read lock of connection 99 (root from localhost)";
+  const blocked = { since: "2026-12-21T14:02:07.000Z", by };
+  expect(describeRaftPhase(voter({ role: leader("open") }), { blocked })).toBe(
+    `primary in term 3, open for writes; since 2026-12-21T14:02:07.000Z, writes have been waiting for ${by}`,
+  );
+});
+
+test("the phase of a single instance that lost its data names the read replicas that may have a copy", () => {
+  const members = [
+    { name: "shop-0", role: "voter" },
+    { name: "shop-reports-0", role: "learner" },
+  ];
+  const state = voter({
+    mysqld: "starting",
+    dataLost: true,
+    intent: { members } as unknown as ClusterIntent,
+  });
+  expect(describeRaftPhase(state, {})).toContain(
+    "(a read replica may have one: back up shop-reports-0 first)",
+  );
+});
+
+test("a replica's phase gives the amount and the cause of its lag", () => {
+  const behind = { lagMs: 12_340, lagsFor: "waits for table shop.orders" };
+  expect(describeRaftPhase(voter({ role: follower() }), behind)).toBe(
+    "replicating from shop-1, 12.3 s behind; waits for table shop.orders",
+  );
+});
+
+test.each(phases)("describes the member's phase: $name", ({ state, lagMs, says }) => {
+  expect(describeRaftPhase(state, { lagMs })).toBe(says);
+});
+
+describe("serving state, readiness and role", () => {
+  const cases: {
+    name: string;
+    state: RaftState;
+    gateOpen?: boolean;
+    now?: number;
+    primary: boolean;
+    replica: boolean;
+    role: string;
+  }[] = [
+    {
+      name: "open leader",
+      state: voter({ role: leader("open") }),
+      primary: true,
+      replica: false,
+      role: "primary",
+    },
+    {
+      name: "I7: lease expired",
+      state: voter({ role: leader("open") }),
+      now: 1500,
+      primary: false,
+      replica: false,
+      role: "primary",
+    },
+    {
+      name: "I7: gate closed",
+      state: voter({ role: leader("open") }),
+      gateOpen: false,
+      primary: false,
+      replica: false,
+      role: "primary",
+    },
+    {
+      name: "leader not open",
+      state: voter({ role: leader("opening") }),
+      primary: false,
+      replica: false,
+      role: "replica",
+    },
+    {
+      name: "switching over",
+      state: voter({ role: leader("quiescing") }),
+      primary: false,
+      replica: false,
+      role: "replica",
+    },
+    { name: "follower", state: voter({ role: follower() }), primary: false, replica: true, role: "replica" },
+    {
+      name: "re-pointing",
+      state: voter({ role: follower({ follow: "asked" }) }),
+      primary: false,
+      replica: false,
+      role: "replica",
+    },
+    {
+      name: "mysqld offline",
+      state: voter({ role: follower(), health: { serving: false, lagMs: 0, address: "" } }),
+      primary: false,
+      replica: false,
+      role: "replica",
+    },
+    {
+      name: "I9: diverged",
+      state: voter({ role: follower(), on: { quarantined: "u:1" } }),
+      primary: false,
+      replica: false,
+      role: "unknown",
+    },
+    {
+      name: "learner",
+      state: voter({ role: follower(), on: { config: { ...config, voters: ["shop-1.b"] } } }),
+      primary: false,
+      replica: true,
+      role: "learner",
+    },
+    {
+      name: "no configuration",
+      state: voter({ on: { config: undefined } }),
+      primary: false,
+      replica: false,
+      role: "unknown",
+    },
+  ];
+  test.each(cases)("$name", ({ state, gateOpen = true, now = 1000, primary, replica, role }) => {
+    const input = { state, now, gateOpen };
+    expect([
+      isServingAsPrimary(input),
+      isServingAsReplica(state),
+      isRaftMemberReady(input),
+      getMemberRole(state),
+    ]).toEqual([primary, replica, primary || replica, role]);
+  });
+});
+
+test("a rejoined replica is not ready until it has caught up", () => {
+  const back = { state: voter({ role: follower() }), now: 1000, gateOpen: true, catchingUp: true };
+  expect([isRaftMemberReady(back), isServingAsReplica(back.state)]).toEqual([false, true]);
+  expect(isRaftMemberReady({ ...back, catchingUp: false })).toBe(true);
+  expect(isRaftMemberReady({ ...back, state: voter({ role: leader("open") }) })).toBe(true);
+});
+
+test("only the leader reports the number of responsive voters", () => {
+  const peer = (id: string, answeredAt: number): PeerProgress => samplePeer(id, { answeredAt, receiving: 3 });
+  const peers = { "shop-1.b": peer("shop-1.b", 900), "shop-2.c": peer("shop-2.c", 300) };
+  const statusOf = (state: RaftState): MemberStatus => {
+    const input = { state, now: 1000, wall: 1_800_000_000_000, gateOpen: true, snapshot: {} };
+    return buildMemberStatus({
+      member: summariseRaftMember(state),
+      report: buildRaftStatusReport(input),
+      ready: isRaftMemberReady(input),
+      snapshot: {},
+
+      instance: "shop-0",
+      agentVersion: "1",
+      history: EMPTY_MEMBER_HISTORY,
+      pid: 1,
+      rssBytes: 2,
+      certificates: "",
+    });
+  };
+  expect(statusOf(voter({ role: leader("open", { peers }) }))).toMatchObject({
+    name: "shop-0",
+    memberId: "shop-0.a",
+    role: "primary",
+    ready: true,
+    term: 3,
+    leader: "shop-0.a",
+    generation: 0,
+    quorum: { voters: 3, needed: 2, alive: 2 },
+    configuration: { term: 3, version: 1, voters, witnesses: [], k: 1 },
+  });
+  expect(statusOf(voter({ role: follower() }))).toMatchObject({
+    leader: "shop-1.b",
+    quorum: undefined,
+  });
+});
+
+test.each([
+  [{}, true],
+  [{ fencing: true }, false],
+  [{ writable: true }, false],
+])(
+  "a stopped member with %o reports closed: %s, so that a data swap is not requested early",
+  (change, closed) => {
+    const state = voter({ intent: { ...intent, stopped: true }, ...change });
+    expect(buildRaftStatusReport({ state, now: 0, wall: 0, snapshot: {} } as never).closed).toBe(closed);
+  },
+);
+
+test.each([
+  ["holds", 1_499, voters, "open for writes"],
+  ["has expired", 1_500, voters, "clients are paused because its lease has expired"],
+  ["belongs to the only voter", 9_000, ["shop-0.a"], "open for writes"],
+])("the phase of a primary whose lease %s", (...[, now, ids, says]) => {
+  const state = voter({ role: leader("open"), on: { config: { ...config, voters: ids } } });
+  const input = { state, now, wall: 0, gateOpen: true, snapshot: {} as never };
+  expect(buildRaftStatusReport(input).phase).toContain(says);
+});
+
+describe("the history learns the cause of an outage from the core's transitions", () => {
+  function record(before: RaftState, event: RaftEvent, now: number) {
+    const [after] = step(before, event, { now, chance: 0 });
+    expect(after.role).not.toBe(before.role); // The runner records only changes of role.
+    const history = { ...EMPTY_MEMBER_HISTORY, lastPrimary: { id: "shop-1.b", epoch: 3 } };
+    const members = { before: summariseRaftMember(before), after: summariseRaftMember(after) };
+    return recordLeadershipTransition(history, { ...members, now, wall: new Date(now).toISOString() });
+  }
+
+  test("on a voter", () => {
+    const message = { ...vote, clusterId: "x", cause: "stalled", transfer: 3 } as const;
+    expect(record(voter({ role: follower() }), { type: "message", message }, 1_000).lastPrimary?.cause).toBe(
+      "stalled",
+    );
+  });
+
+  test.each<[string, RaftEvent]>([
+    ["stalled", { type: "stalled", term: 3 }],
+    ["mysqld-died", { type: "mysqldExited" }],
+  ])("on a primary: %s", (cause, event) => {
+    expect(record(voter({ role: leader("open"), writable: true }), event, 1_000).lastWritable?.cause).toBe(
+      cause,
+    );
+  });
+});
+
+test.each([true, false])("the summary says whether the leader is open: %s", (open) => {
+  const state = voter({ role: follower({ heard: { open } as never }) });
+  expect(summariseRaftMember(state).isLeaderOpen).toBe(open);
+});

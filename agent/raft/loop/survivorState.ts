@@ -1,0 +1,27 @@
+/** Describes what a member could continue with as the sole survivor (protocol.md, Quorum loss). */
+import { getInstanceName } from "../../../api/kinds/names";
+import { isVoter, buildLogSummary, findQuorumRecoveryBlocker, isMysqldStartDeferred } from "../core";
+import type { RaftState } from "../core/types";
+import type { SurvivorState } from "../../topology/topology";
+
+/** `now` is monotonic time in milliseconds. */
+export function buildSurvivorState(state: RaftState, now: number): SurvivorState {
+  const { durable } = state;
+  const { lastTerm, received } = buildLogSummary(durable, state.received);
+  return {
+    obstacle: findRecoveryBlocker(state, now),
+    waitsForOthers: isMysqldStartDeferred(state) && isVoter(state),
+    received,
+    lastEpoch: lastTerm,
+    receivedEpoch: durable.receivedTerm,
+  };
+}
+
+function findRecoveryBlocker(state: RaftState, now: number): SurvivorState["obstacle"] {
+  const { config, memberId } = state.durable;
+  const refusal = findQuorumRecoveryBlocker(state, now);
+  if (refusal !== undefined || config?.voters.includes(memberId)) return refusal;
+  return {
+    reason: `${getInstanceName(memberId)} is not a voter and may be missing transactions; choose a voting instance for the recovery`,
+  };
+}

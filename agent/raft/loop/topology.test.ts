@@ -1,0 +1,95 @@
+/** Checks that inputs to the topology reach the core's event loop, and in the right order. */
+import { expect, test } from "vitest";
+import { RAFT_CLUSTER_ID } from "../../../test/samples/raft";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import { silentLog } from "../../runtime/log";
+import { createDurableRaftState } from "../core";
+import type { DurableRaftState, RaftEvent } from "../core/types";
+import { createRaftTopology, type RaftTopologyOptions } from "./topology";
+
+const TIMING = { heartbeatMs: 150, electionTimeoutMs: 1_000 };
+const flushEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+/** Creates a member without a cluster, whose mysqld never completes an action. */
+function member(intent?: ClusterIntent) {
+  const seen: string[] = [];
+  const delays: number[] = [];
+  let listener: (event: RaftEvent) => void = () => undefined;
+  const quiet = (): void => undefined;
+  const mysql = {
+    listen: (hears: typeof listener) => {
+      listener = hears;
+      seen.push("hears mysqld");
+    },
+    inspect: () => {
+      seen.push("inspects");
+      return Promise.resolve({ mysqld: "down", writable: false, unsafeData: false });
+    },
+    snapshot: () => ({}),
+    setDelay: (delayMs: number) => void delays.push(delayMs),
+    throttleCommits: quiet,
+    setLeaderGtids: quiet,
+    expectReceivers: quiet,
+    start: (_term: number, { verb }: { verb: string }) => void seen.push(verb),
+    supersede: quiet,
+    beat: quiet,
+    watchdog: () => Promise.resolve(),
+  };
+  const saved: DurableRaftState[] = [];
+  const topology = createRaftTopology({
+    instance: "x-0",
+    dataless: false,
+    store: {
+      durable: createDurableRaftState("x-0.a"),
+      restored: false,
+      save: (durable) => Promise.resolve(void saved.push(durable)),
+    },
+    mysql: mysql as unknown as RaftTopologyOptions["mysql"],
+    peers: { send: quiet, sendByName: quiet, recordSender: quiet, learnAddresses: quiet },
+    publications: { publishPrimary: quiet, announce: quiet, busyMs: () => 0, follow: quiet },
+    drainGraceMs: () => Promise.resolve(0),
+    traffic: { message: quiet, verb: quiet },
+    intent: () => intent,
+    clock: { now: () => 1_000, chance: () => 0.5, after: () => quiet },
+    log: silentLog,
+    exit: () => Promise.resolve(),
+    fatal: (error) => {
+      throw error;
+    },
+  });
+  return { topology, seen, delays };
+}
+
+test("the topology subscribes to mysqld's events and inspects mysqld before anything else", async () => {
+  const { topology, seen } = member();
+  await topology.start();
+  await flushEventLoop();
+  expect(seen.slice(0, 2)).toEqual(["hears mysqld", "inspects"]);
+  expect(topology.report().phase).toBe("waiting for the initial configuration from the controller");
+});
+
+test("the intent sets a read replica's delay, and a message from another cluster is rejected", async () => {
+  const members = [
+    { name: "x-1", role: "voter" },
+    { name: "x-0", role: "learner", delayMs: 60_000 },
+  ];
+  const intent = {
+    clusterId: RAFT_CLUSTER_ID,
+    formerClusterIds: [],
+    members,
+    initialised: true,
+    timing: TIMING,
+  };
+  const { topology, delays } = member(intent as unknown as ClusterIntent);
+  await topology.start();
+  topology.applyIntent(intent as unknown as ClusterIntent);
+  await flushEventLoop();
+  expect(delays.at(-1)).toBe(60_000);
+  expect(topology.report().delayMs).toBe(60_000);
+  expect([topology.canCommit(), topology.isReady()]).toEqual([false, false]);
+  const other = { type: "hello", clusterId: "other", from: "x-1.b", empty: true, dataless: false };
+  expect(topology.receiveMessage(other, { address: "10.0.0.2" })).toMatchObject({ status: 409 });
+  expect(
+    topology.receiveMessage({ ...other, clusterId: RAFT_CLUSTER_ID }, { address: "10.0.0.2" }),
+  ).toBeUndefined();
+});

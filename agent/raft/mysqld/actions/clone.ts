@@ -1,0 +1,288 @@
+/**
+ * Replaces a member's data with a donor's, under a new server UUID. The old data is dropped when the transfer
+ * starts.
+ */
+import { isIP } from "node:net";
+import { escape } from "mysql2";
+import { computeBackoffMs } from "../../../../utils/backoff";
+import { isDonorBusyError } from "../../../../utils/cloneSessions";
+import { getErrorMessage } from "../../../../utils/errorMessage";
+import type { GtidText } from "../../../../api/mysql/gtid";
+import { compareSeries } from "../../../../api/mysql/versions";
+import {
+  containsGtidText,
+  findLastBarrierTerm,
+  subtractGtidText,
+  unionGtidText,
+} from "../../core/logComparison";
+import type { MemberId, RaftTerm, MysqldAction, MysqldActionEvent } from "../../core/types";
+import {
+  bootMysqld,
+  bootMysqldForClone,
+  removeDoublewriteFiles,
+  resetServerUuid,
+} from "../../../mysqld/lifecycle/boot";
+import { readCloneSample, updateCloneProgress } from "../../../mysqld/storage/cloneProgress";
+import { sleep } from "../../../runtime/sleep";
+import { computeCloneLimitOptions } from "../cloneLimits";
+import { interruptBackupClone } from "../interruptBackup";
+import { queryPeerGtids } from "../peerMysqld";
+import type { MysqldServer } from "../../../mysqld/server";
+import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../../mysqld/connections/session";
+import { findErrantGtids, computeReceivedGtids } from "../gtidSets";
+import { readPrimaryGtids } from "./remoteCluster";
+import { getReplicationAccount } from "../../../mysqld/sql";
+import type { MysqldActionHandler, MysqldActionContext } from "./context";
+import { saveErrantTransactionsBeforeClone, readGtidsFromLogFiles } from "./saveBeforeClone";
+import { buildMysqldReadyEvent } from "./start";
+import { stopReplicationThreads } from "./stopReplica";
+
+/** "Restart server failed": the data is complete (mysql.md, Clone). */
+const RESTART_FAILED = 3707;
+const POLL_MS = 500;
+/**
+ * The recipient cannot see the donor's preparation, which takes longer the more tables there are. The timeout
+ * therefore doubles after each stall, up to this limit.
+ */
+const MAX_STALL_MS = 900_000;
+
+export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, action) => {
+  const { server, term } = context;
+  const end = await server.withoutExitReports(async (): Promise<MysqldActionEvent> => {
+    const { whole, held, refusal } = await prepare(context, await includeRemoteClusterGtids(server, action));
+    if (refusal !== undefined) return { type: "cloneAborted", term, reason: refusal };
+    try {
+      const source = await selectDonor(server, action, findLastBarrierTerm(held, action.clusterId));
+      const role = source.donor === action.leader ? "primary" : "replica";
+      await runClone(server, source, action.urgent === true ? "nobody" : role);
+    } catch (error) {
+      if (whole && (await isDataIntact(server, error)))
+        return {
+          type: "cloneAborted",
+          term,
+          reason: getErrorMessage(error),
+          ...(isDonorBusyError(error) && { busy: true }),
+        };
+      throw error;
+    }
+    await startOnClonedData(server);
+    const has = computeReceivedGtids(await server.readGtidSets(server.session("clone")));
+    return { type: "cloned", term, complete: whole && containsGtidText(has, held) };
+  });
+  return [end, await buildMysqldReadyEvent(server)];
+};
+
+type CloneAction = Extract<MysqldAction, { verb: "clone" }>;
+
+/** Transactions that the primary has received from a remote cluster since its election are not errant. */
+async function includeRemoteClusterGtids(server: MysqldServer, action: CloneAction): Promise<CloneAction> {
+  const held = await readPrimaryGtids(server, action.leader).catch(() => "");
+  return { ...action, electedSet: unionGtidText(action.electedSet, held) };
+}
+
+interface Prepared {
+  /** mysqld still has all of the member's data. */
+  readonly whole: boolean;
+  /** The GTIDs that this member received and that the primary also has. */
+  readonly held: GtidText;
+  /** Why the clone must not replace the data. */
+  readonly refusal?: string;
+}
+
+/** Leaves mysqld running, with replication stopped and clients locked out. */
+async function prepare(context: MysqldActionContext, action: CloneAction): Promise<Prepared> {
+  const { server } = context;
+  let whole = true;
+  if ((await server.readProcessState()).pid === undefined) {
+    await server.waitUntilExited();
+    // Save first, because starting mysqld may truncate a damaged log.
+    await saveErrantTransactionsBeforeClone(context, action, await readGtidsFromLogFiles(server));
+    whole = await bootMysqldForClone(server);
+  }
+  const session = server.session("clone");
+  await stopReplicationThreads(session, server.session("stopper"));
+  await session.query("SET GLOBAL offline_mode=ON");
+  const sets = await server.readGtidSets(session);
+  const received = computeReceivedGtids(sets);
+  const held = subtractGtidText(received, findErrantGtids(received, { ...action, term: context.term }));
+  const saveProblem = await saveErrantTransactionsBeforeClone(context, action, sets);
+  if (action.onlyIfKept === true && saveProblem !== undefined) return { whole, held, refusal: saveProblem };
+  await session.query("SET GLOBAL super_read_only=OFF"); // CLONE is a write; offline_mode keeps clients out.
+  return { whole: (await rollBackPrepared(session)) === 0 && whole, held };
+}
+
+/** No suitable donor was found, so CLONE was not started. */
+class NoDonorError extends Error {}
+
+/**
+ * Prefers the requested donor and falls back to the primary. The requested one may have a stopped applier or
+ * an empty volume by now, and cloning it would destroy one of the few copies of the data. @throws
+ * NoDonorError
+ * @param last the donor must have a transaction from this term or a later one
+ */
+async function selectDonor(
+  server: MysqldServer,
+  { donor, leader, clusterId, avoidsLeader }: CloneAction,
+  last: RaftTerm,
+): Promise<{ readonly donor: MemberId; readonly password: string }> {
+  const refusals: string[] = [];
+  for (const member of new Set([donor, leader])) {
+    try {
+      if (member === leader && avoidsLeader === true) throw new Error("its data is corrupt");
+      const { executed, version, password, isOffline } = await queryPeerGtids(server.options, member);
+      // It may have lost power since it was chosen, and its data may not be verified yet.
+      if (isOffline && member !== leader) throw new Error("it is no longer serving as a replica");
+      // MySQL clones only within a series, and during an upgrade or its rollback the members differ.
+      const { own } = await server.session("clone").row("SELECT @@version own");
+      if (compareSeries(version, String(own)) !== 0)
+        throw new Error(`it runs MySQL ${version}, but this member runs ${String(own)}`);
+      const has = findLastBarrierTerm(executed, clusterId);
+      if (has >= last) return { donor: member, password };
+      refusals.push(
+        `${member}: its data is older than this member's (election term ${has}, compared with ${last})`,
+      );
+    } catch (error) {
+      refusals.push(`${member}: ${getErrorMessage(error)}`);
+    }
+  }
+  throw new NoDonorError(`failed to clone from ${refusals.join("; ")}`);
+}
+
+/** Selects the stages that the last CLONE started. Without the Performance Schema it assumes that one did. */
+const STARTED_STAGES_QUERY = `SELECT stage FROM performance_schema.clone_progress WHERE state <> 'Not Started'
+  UNION ALL SELECT 'unknown' FROM DUAL WHERE @@performance_schema = 0`;
+
+/**
+ * Whether a failed CLONE left the data untouched. No stage starts before the donor has responded, whereas
+ * clone_status may still describe the previous clone. Only an error from the CLONE statement itself proves
+ * that it has ended.
+ */
+async function isDataIntact(server: MysqldServer, error: unknown): Promise<boolean> {
+  const session = server.session("control");
+  if (!(error instanceof NoDonorError)) {
+    if (!(error instanceof Error) || getMysqlErrorNumber(error.cause) === undefined) return false;
+    const stages = isDonorBusyError(error)
+      ? []
+      : await session.query(STARTED_STAGES_QUERY, POLL_MS).catch(() => undefined);
+    if (stages?.length !== 0) return false;
+  }
+  await session.query("SET GLOBAL super_read_only=ON");
+  return true;
+}
+
+async function startOnClonedData(server: MysqldServer): Promise<void> {
+  const { datadir } = server.options.paths;
+  // A clone ends with a shutdown that takes several seconds and is not needed.
+  await server.kill();
+  await server.waitUntilExited();
+  await resetServerUuid(datadir);
+  await removeDoublewriteFiles(datadir);
+  await server.corruption.clear();
+  await bootMysqld(server);
+  // The donor's replication channel was copied and names relay logs that are not here.
+  await server.session("clone").query("RESET REPLICA ALL");
+}
+
+/**
+ * Clones a particular member of a group, and resolves when mysqld has exited to start on the new data. Group
+ * Replication itself would choose a donor at random.
+ */
+export async function cloneFromGroupMember(server: MysqldServer, donor: MemberId): Promise<void> {
+  const { password } = await queryPeerGtids(server.options, donor);
+  const session = server.session("clone");
+  const next = server.nextExit();
+  try {
+    await session.batch(["SET GLOBAL offline_mode=ON", "SET GLOBAL super_read_only=OFF"]);
+    await rollBackPrepared(session);
+    await runClone(server, { donor, password }, "replica");
+    await next.exit;
+  } catch (error) {
+    next.forget();
+    await server.kill(); // It restarts read-only.
+    throw error;
+  }
+}
+
+async function runClone(
+  server: MysqldServer,
+  { donor, password }: { readonly donor: MemberId; readonly password: string },
+  donorRole: Parameters<typeof computeCloneLimitOptions>[1],
+): Promise<void> {
+  const { options } = server;
+  const session = server.session("clone");
+  const known = options.locate(donor);
+  // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).
+  const { host, port } = isIP(known.host) === 6 ? options.resolve(donor) : known;
+  const { username } = getReplicationAccount(await options.secrets());
+  const limits = computeCloneLimitOptions(await server.userConfig(), donorRole);
+  for (const [name, value] of Object.entries(limits)) await session.query(`SET GLOBAL ${name}=${value}`);
+  await session.query(`SET GLOBAL clone_valid_donor_list=${escape(`${host}:${port}`)}`);
+  for (const [name, file] of [
+    ["ca", "ca.crt"],
+    ["cert", "tls.crt"],
+    ["key", "tls.key"],
+  ])
+    if (options.paths.agentTls !== undefined)
+      await session.query(`SET GLOBAL clone_ssl_${name}=${escape(`${options.paths.agentTls}/${file}`)}`);
+  const from = `${escape(username)}@${escape(host)}:${port}`;
+  const ssl = options.paths.agentTls === undefined ? "" : " REQUIRE SSL";
+  // After mysqld has dropped the old data, it pauses for as long as the user set.
+  const { pause } = await session.row("SELECT @@clone_delay_after_data_drop pause");
+  if (options.isIntendedVoter?.() === true) await interruptBackupClone(options, donor);
+  const backoff = { initialMs: server.limits.cloneStallMs, maxMs: MAX_STALL_MS };
+  const stallMs = computeBackoffMs(backoff, server.stalledClones) + 1_000 * Number(pause);
+  const ended = new AbortController();
+  try {
+    const statement = session.query(`CLONE INSTANCE FROM ${from} IDENTIFIED BY ${escape(password)}${ssl}`);
+    await Promise.race([statement, watchProgress(server, stallMs, ended.signal)]);
+  } catch (error) {
+    if (!isComplete(error))
+      throw new Error(`failed to clone from ${donor}: ${getErrorMessage(error)}`, { cause: error });
+  } finally {
+    ended.abort();
+    server.cloneProgress = undefined;
+  }
+  server.stalledClones = 0;
+}
+
+/**
+ * CLONE first drops every table, and would wait forever for one that a prepared XA transaction locks. Returns
+ * the number of transactions rolled back.
+ */
+async function rollBackPrepared(session: MysqlSession): Promise<number> {
+  const prepared = await session.query("XA RECOVER CONVERT XID");
+  if (prepared.length > 0) await session.query("SET SESSION sql_log_bin=0");
+  for (const row of prepared) await session.query(buildXaRollbackSql(row));
+  return prepared.length;
+}
+
+/**
+ * Takes a row of XA RECOVER CONVERT XID, whose `data` is 0x followed by gtrid and bqual in hexadecimal. Its
+ * lengths are in bytes.
+ */
+export function buildXaRollbackSql(row: SqlRow): string {
+  const data = String(row["data"]).replace(/^0x/i, "");
+  const cut = 2 * Number(row["gtrid_length"]);
+  return `XA ROLLBACK X'${data.slice(0, cut)}',X'${data.slice(cut)}',${Number(row["formatID"])}`;
+}
+
+const isComplete = (error: unknown): boolean => getMysqlErrorNumber(error) === RESTART_FAILED;
+
+/**
+ * Rejects if the clone makes no progress for `stallMs`. A waiting commit can block the donor (mysql.md,
+ * Clone).
+ */
+async function watchProgress(server: MysqldServer, stallMs: number, ended: AbortSignal): Promise<void> {
+  for (; !ended.aborted; await sleep(POLL_MS)) {
+    const sample = await readCloneSample(server.session("control"), server.runningPid);
+    if (ended.aborted) return;
+    server.cloneProgress = updateCloneProgress(server.cloneProgress, sample);
+    if (sample.at - server.cloneProgress.last.at < stallMs) continue;
+    server.stalledClones += 1;
+    const error = new Error(
+      `the clone made no progress for ${stallMs / 1_000} s; a commit that is waiting on the donor may be blocking it`,
+    );
+    server.session("clone").abort(error);
+    throw error;
+  }
+}

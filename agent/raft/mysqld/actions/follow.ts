@@ -1,0 +1,306 @@
+/**
+ * Points the receiver to the term's primary, or reports that this member has diverged.
+ *
+ * With both threads stopped, CHANGE REPLICATION SOURCE purges relay logs that were acknowledged (mysql.md,
+ * Changing the source). It therefore runs either with the applier running or with nothing left to apply.
+ */
+import { isIP } from "node:net";
+import { countGtids, parseGtidSet, type GtidText } from "../../../../api/mysql/gtid";
+import { computeBackoffMs } from "../../../../utils/backoff";
+import { sleep } from "../../../runtime/sleep";
+import { containsGtidText } from "../../core/logComparison";
+import type { MysqldAction } from "../../core/types";
+import { REMOVE_COMMIT_SIZE_LIMIT_SQL } from "../commitLimit";
+import { setReplicationDelay } from "../delay";
+import type { MysqlCredentials } from "../../../mysqld/options";
+import { queryPeerGtids } from "../peerMysqld";
+import {
+  hasSourcePurgedBinlogs,
+  findDefaultChannel,
+  GTID_SETS_QUERIES,
+  readReplicaStatus,
+  isChannelRunning,
+  parseReplicaGtidSets,
+  redactMysqlError,
+  type MysqldServer,
+} from "../../../mysqld/server";
+import type { SqlRow } from "../../../mysqld/connections/session";
+import { findErrantGtids, hasUnappliedTransactions, computeReceivedGtids } from "../gtidSets";
+import {
+  SET_APPLIER_OPTIONS_SQL,
+  buildChangeSourceSql,
+  RELAXED_DURABILITY_SQL,
+  getReplicationAccount,
+  START_APPLIER_SQL,
+  buildStartReceiverSql,
+  STOP_APPLIER_SQL,
+  buildWaitForGtidsQuery,
+} from "../../../mysqld/sql";
+import type { MysqldActionHandler, MysqldActionContext } from "./context";
+import { disableSemiSyncSource } from "./disarm";
+import { awaitApplierCatchUp } from "./awaitCatchUp";
+import { closeMysqldToClients } from "../../../mysqld/clients/gate";
+import { removeRemoteChannelIfPresent, subtractRemoteClusterGtids } from "./remoteCluster";
+import { stopReplicationThreads } from "./stopReplica";
+
+type FollowAction = Extract<MysqldAction, { verb: "follow" }>;
+
+const POLL_MS = 5;
+/**
+ * This must fit within the time that the primary waits for members to repoint
+ * (agent/raft/core/prepareSwitchover.ts).
+ */
+const TARGET_CATCH_UP_TIMEOUT_S = 0.3;
+/**
+ * A new primary disconnects its clients, including connections that are just logging in. mysqld would retry
+ * only after a second (SOURCE_CONNECT_RETRY), while writers wait for this member's acknowledgement. The agent
+ * retries sooner, starting with this delay and doubling it.
+ */
+const INITIAL_RETRY_MS = 10;
+
+/**
+ * Clients keep reconnecting to a former primary until the nodes' proxies have switched, and a login hangs
+ * while semi-sync is being disabled (disarm.ts). The wait is a statement so that it can be killed.
+ */
+const WAIT_FOR_REROUTING = "DO SLEEP(0.3)";
+/**
+ * The switchover target rotates its binary log. A member missing the end of the old file would make it read
+ * the whole file.
+ */
+const WAIT_FOR_NEW_LOG = "DO SLEEP(0.06)";
+
+const STOP_AND_READ_STATE = [
+  "STOP REPLICA IO_THREAD",
+  ...GTID_SETS_QUERIES,
+  "SELECT @@global.super_read_only ro, @@global.rpl_semi_sync_source_enabled semi",
+];
+
+export const DISABLE_OFFLINE_MODE_SQL = "SET GLOBAL offline_mode=OFF";
+
+export const followPrimary: MysqldActionHandler<"follow"> = async (context, action) => {
+  await context.server.logins.rejectClients();
+  context.check();
+  await rejectLateWriters(context);
+  const stays = action.isConnected === true && (await canStayConnected(context, action));
+  if (stays) return { type: "followed", term: context.term };
+  if (action.unhurried === true && context.server.armedWith > 0) await context.query(WAIT_FOR_REROUTING);
+  if (action.via !== undefined) await context.query(WAIT_FOR_NEW_LOG);
+  return restartReplication(context, action);
+};
+
+const restartReplication: MysqldActionHandler<"follow"> = async (context, action) => {
+  const { server, session, term } = context;
+  const [, status = [], executed = [], [fence] = []] = await context.batch(STOP_AND_READ_STATE);
+  await removeRemoteChannelIfPresent(context, status);
+  // On a former primary, the applier would otherwise wait for acknowledgements forever.
+  if (Number(fence?.["semi"]) !== 0) await disableSemiSyncSource(context);
+  const sets = parseReplicaGtidSets([status, executed]);
+  const received = computeReceivedGtids(sets);
+  const errant = await subtractRemoteClusterGtids(
+    context,
+    findErrantGtids(received, { ...action, term }),
+    action.leader,
+  );
+  if (errant !== "") {
+    // I9: a diverged member serves no reads and applies no more errant transactions.
+    await closeMysqldToClients(server, "follow", server.limits.readOnlyMs);
+    context.check();
+    await stopReplicationThreads(session, server.session("stopper"));
+    context.check();
+    return { type: "diverged", term, errant };
+  }
+  if (Number(fence?.["ro"]) !== 1)
+    throw new Error("cannot start replication: mysqld is still writable and must be fenced first");
+  if (await shouldCloneInstead(server, action, received)) return { type: "receiverLost", term, purged: true };
+  context.check();
+  const channel = { status: findDefaultChannel(status), leftOver: hasUnappliedTransactions(sets) };
+  const ahead =
+    action.via === undefined ? undefined : await waitForTargetToCatchUp(context, action.via, received);
+  if (!(await startReplication(context, action, channel)))
+    return { type: "receiverLost", term, purged: true };
+  // The source first scans its log up to this member's position, and then sends what arrived in the meantime.
+  if (ahead !== undefined) await awaitApplierCatchUp(context, ahead);
+  await acceptReaders(context);
+  return { type: "followed", term };
+};
+
+/** @returns false when the source has purged what this member needs */
+async function startReplication(
+  context: MysqldActionContext,
+  action: FollowAction,
+  channel: Channel,
+): Promise<boolean> {
+  const { server, session } = context;
+  const source = action.via ?? action.leader;
+  const relaxed = server.options.durability === "process";
+  if (relaxed) await recordRelaxedDurability(context);
+  const start = createReceiverStarter(server, getReplicationAccount(await server.options.secrets()));
+  await context.batch([
+    SET_APPLIER_OPTIONS_SQL,
+    ...buildRepointStatements(server, source, channel),
+    `SET GLOBAL rpl_semi_sync_replica_enabled=${action.acknowledge ? "ON" : "OFF"}`,
+    ...(relaxed ? RELAXED_DURABILITY_SQL : []),
+    REMOVE_COMMIT_SIZE_LIMIT_SQL,
+    start(),
+    START_APPLIER_SQL,
+  ]);
+  server.source = source;
+  server.foreignSince = undefined;
+  const running = await waitForReceiver(context, start);
+  if (running === undefined) return false;
+  await setReplicationDelay(session, server.delayMs, running);
+  context.check();
+  return true;
+}
+
+/**
+ * A member that repoints to the switchover target acknowledges for it before the usual divergence check can
+ * run, so it must never be ahead of the target (I9). Returns the target's executed set.
+ * @throws Error if the target does not catch up in time
+ */
+async function waitForTargetToCatchUp(
+  context: MysqldActionContext,
+  target: string,
+  received: GtidText,
+): Promise<GtidText> {
+  const waiting = buildWaitForGtidsQuery(received, TARGET_CATCH_UP_TIMEOUT_S);
+  const { executed } = await queryPeerGtids(context.server.options, target, waiting);
+  context.check();
+  if (!containsGtidText(executed, received))
+    throw new Error("the switchover target has not yet applied all of this member's transactions");
+  return executed;
+}
+
+async function canStayConnected(context: MysqldActionContext, action: FollowAction): Promise<boolean> {
+  const answers = await context.batch(GTID_SETS_QUERIES);
+  const isRunning =
+    context.server.source === action.leader && isChannelRunning(findDefaultChannel(answers[0] ?? []));
+  return (
+    isRunning &&
+    findErrantGtids(computeReceivedGtids(parseReplicaGtidSets(answers)), {
+      ...action,
+      term: context.term,
+    }) === ""
+  );
+}
+
+/** A member to which writers may still be routed accepts readers only later (followerReaders.ts). */
+async function acceptReaders(context: MysqldActionContext): Promise<void> {
+  if (context.server.lateWriters.decide() === "admit") await context.query(DISABLE_OFFLINE_MODE_SQL);
+}
+
+/** A leader that published itself may have stepped down before it closed. An armed one has been fenced. */
+async function rejectLateWriters({ server, check }: MysqldActionContext): Promise<void> {
+  if (server.armedWith >= 0 || server.lateWriters.decide() !== "reject") return;
+  await closeMysqldToClients(server, "follow", server.limits.readOnlyMs);
+  check();
+}
+
+/**
+ * Whether this member is empty and a clone would be faster than replaying the primary's history. A wiped
+ * replica replays 30,000 transactions in 72 s under load and is of no use until it has caught up. Group
+ * Replication makes the same decision with group_replication_clone_threshold.
+ *
+ * A member that must acknowledge is not cloned, because its vote may be needed meanwhile. Nor is a delayed
+ * replica, which would start with data that it should hold back.
+ */
+async function shouldCloneInstead(
+  { options, limits, delayMs }: MysqldServer,
+  { leader, replay, acknowledge }: FollowAction,
+  received: GtidText,
+): Promise<boolean> {
+  if (received !== "" || replay === true || acknowledge || delayMs > 0) return false;
+  // If the primary is unreachable, the receiver will report it.
+  const { executed } = await queryPeerGtids(options, leader).catch(() => ({ executed: "" }));
+  return countGtids(parseGtidSet(executed)) > limits.replayTransactions;
+}
+
+/**
+ * Returns a function that builds START REPLICA, alternating between the current and the previous password.
+ * The primary applies a changed Secret only once its own pod has received it.
+ */
+function createReceiverStarter(server: MysqldServer, account: MysqlCredentials): () => string {
+  let passwords = [account.password, account.previousPassword ?? account.password] as const;
+  return () => {
+    const [password, other] = passwords;
+    passwords = [other, password];
+    server.receiverPassword = password;
+    return buildStartReceiverSql({ ...account, password });
+  };
+}
+
+interface Channel {
+  readonly status: SqlRow | undefined;
+  /** Some received transactions have not been applied yet. */
+  readonly leftOver: boolean;
+}
+
+/** @throws Error if changing the source would discard received transactions */
+function buildRepointStatements(
+  { options, delayMs }: MysqldServer,
+  leader: string,
+  { status, leftOver }: Channel,
+): string[] {
+  const autoPosition = Number(status?.["Auto_Position"] ?? 0) !== 1;
+  if (autoPosition && leftOver)
+    throw new Error("cannot enable SOURCE_AUTO_POSITION while the relay log contains unapplied transactions");
+  const bind = isIP(options.address) === 0 ? undefined : options.address;
+  const tls = options.paths.agentTls;
+  // A new channel starts with its delay. On a channel with unapplied transactions, the delay is set once the
+  // receiver is running.
+  const source = { ...options.locate(leader), tls, bind, autoPosition, delayMs: autoPosition ? delayMs : 0 };
+  const applier = leftOver
+    ? [START_APPLIER_SQL]
+    : autoPosition && status !== undefined
+      ? [STOP_APPLIER_SQL]
+      : [];
+  return [...applier, buildChangeSourceSql(source)];
+}
+
+/**
+ * This must be on disk first, because from here on a power loss can lose executed or acknowledged
+ * transactions.
+ */
+async function recordRelaxedDurability({ server, check }: MysqldActionContext): Promise<void> {
+  const { host } = server.options;
+  if (!host.host.relaxed) await host.saveHost({ ...host.host, relaxed: true });
+  check();
+}
+
+/**
+ * Returns the channel's status once the receiver is connected, or undefined if the source has purged binary
+ * logs that it needs.
+ * @throws Error after `followMs`, having stopped the receiver
+ */
+async function waitForReceiver(
+  context: MysqldActionContext,
+  start: () => string,
+): Promise<SqlRow | undefined> {
+  const until = performance.now() + context.server.limits.followMs;
+  let retry = { count: 0, at: 0 };
+  for (;;) {
+    const status = await readReplicaStatus(context.session);
+    context.check();
+    const now = performance.now();
+    if (isChannelRunning(status)) return status;
+    if (hasSourcePurgedBinlogs(status)) return undefined;
+    if (now > until) {
+      await context.query("STOP REPLICA IO_THREAD");
+      throw new Error(`the replication receiver failed to connect: ${describeChannelError(status)}`);
+    }
+    if (Number(status?.["Last_IO_Errno"] ?? 0) !== 0 && now >= retry.at) {
+      await context.batch(["STOP REPLICA IO_THREAD", start()]);
+      const delayMs = computeBackoffMs({ initialMs: INITIAL_RETRY_MS, maxMs: Infinity }, retry.count);
+      retry = { count: retry.count + 1, at: now + delayMs };
+    }
+    await sleep(POLL_MS);
+  }
+}
+
+function describeChannelError(status: SqlRow | undefined): string {
+  const texts = ["Last_IO_Error", "Last_SQL_Error", "Replica_IO_State"].map((name) => status?.[name]);
+  return (
+    texts.filter((text) => typeof text === "string" && text !== "").map(redactMysqlError)[0] ??
+    "MySQL reported no error"
+  );
+}

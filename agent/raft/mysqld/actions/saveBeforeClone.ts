@@ -1,0 +1,98 @@
+/**
+ * Saves as much as possible of the transactions that a clone will remove and that no primary has, and reports
+ * them first.
+ */
+import { join } from "node:path";
+import {
+  countGtids,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtidSet,
+  type GtidText,
+} from "../../../../api/mysql/gtid";
+import { formatCount } from "../../../../utils/formatCount";
+import {
+  isDiscardFullySaved,
+  saveDiscardedTransactions,
+  type TransactionsToDiscard,
+} from "../../../binlog/discarded";
+import { readGtidsFromLogs, locateTransactions } from "../../../binlog/locate";
+import type { BinlogKeyLookup } from "../../../binlog/encrypted";
+import type { ElectedLeaderInfo } from "../../core/types";
+import { readSavedServerUuid } from "../../../mysqld/lifecycle/boot";
+import type { ReplicaGtidSets } from "../../../mysqld/options";
+import type { MysqldServer } from "../../../mysqld/server";
+import { findErrantGtids, computeReceivedGtids } from "../gtidSets";
+import type { MysqldActionContext } from "./context";
+
+/** A member's GTIDs, read from its server or from its log files. */
+export interface LocalMemberGtids extends ReplicaGtidSets {
+  /** Why the sets may be incomplete. */
+  readonly problem?: string;
+}
+
+/** For a member whose mysqld is not running. */
+export async function readGtidsFromLogFiles({ options, keyring }: MysqldServer): Promise<LocalMemberGtids> {
+  const { datadir } = options.paths;
+  const keys = await keyring?.loadBinlogKeys();
+  const own = await readGtidsFromLogs(join(datadir, "binlog.index"), keys);
+  const relayed = await readGtidsFromLogs(join(datadir, "relay.index"), keys);
+  const [executed, retrieved] = [formatGtidSet(own.gtids), formatGtidSet(relayed.gtids)];
+  return { executed, retrieved, problem: own.problem ?? relayed.problem };
+}
+
+/**
+ * The logs must not be written to meanwhile. A failure to save does not stop the clone, except with
+ * `onlyIfKept`; nothing is then reported, because nothing will be discarded.
+ * @returns why the saved copy is incomplete, or undefined if it is complete or there is nothing to save
+ */
+export async function saveErrantTransactionsBeforeClone(
+  context: MysqldActionContext,
+  { onlyIfKept = false, ...elected }: ElectedLeaderInfo & { readonly onlyIfKept?: boolean },
+  held: LocalMemberGtids,
+): Promise<string | undefined> {
+  const { server, term, emit } = context;
+  const { datadir, discarded: directory } = server.options.paths;
+  const gtids = findErrantGtids(computeReceivedGtids(held), { ...elected, term });
+  const keys = await server.keyring?.loadBinlogKeys();
+  const discard = await findTransactionsToSave(datadir, gtids, { ...held, keys });
+  const at = new Date();
+  const outcome =
+    gtids === ""
+      ? { gtids, kept: discard.lacks === undefined ? "" : `not kept: ${discard.lacks}` }
+      : await saveDiscardedTransactions(discard, {
+          directory,
+          serverUuid: await readSavedServerUuid(datadir),
+          at,
+          keys,
+        });
+  const lacks = isDiscardFullySaved(outcome) ? undefined : outcome.kept;
+  const willDiscard = lacks === undefined || !onlyIfKept;
+  if (outcome.kept !== "" && willDiscard)
+    emit({ type: "discarded", term, gtids: outcome.gtids, kept: outcome.kept });
+  return lacks;
+}
+
+/** Executed transactions are in the binary logs. Those that were only received are in the relay logs. */
+async function findTransactionsToSave(
+  datadir: string,
+  gtids: GtidText,
+  { executed, problem, keys }: LocalMemberGtids & { readonly keys: BinlogKeyLookup | undefined },
+): Promise<TransactionsToDiscard> {
+  const all = parseGtidSet(gtids);
+  const unapplied = subtractGtidSet(all, parseGtidSet(executed));
+  const own = await locateTransactions(join(datadir, "binlog.index"), subtractGtidSet(all, unapplied), keys);
+  const relayed = await locateTransactions(join(datadir, "relay.index"), unapplied, keys);
+  const pieces = [...own.pieces, ...relayed.pieces];
+  const missing = own.missing + relayed.missing;
+  if (missing === 0 && problem === undefined) return { gtids, pieces };
+  const reason =
+    problem ??
+    [...own.problems, ...relayed.problems][0] ??
+    "the binary logs and relay logs no longer contain them";
+  const count =
+    missing === 0
+      ? ""
+      : `${missing} of ${formatCount(countGtids(all), "transaction")} missing or incomplete: `;
+  return { gtids, pieces, lacks: `${count}${reason.replace(`${datadir}/`, "")}` };
+}

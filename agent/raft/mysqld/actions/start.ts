@@ -1,0 +1,41 @@
+/** Starts mysqld closed to clients, or adopts the one that is already running. */
+import type { MysqldActionEvent } from "../../core/types";
+import { bootMysqld } from "../../../mysqld/lifecycle/boot";
+import { findDefaultChannel, type MysqldServer } from "../../../mysqld/server";
+import { STOP_APPLIER_SQL } from "../../../mysqld/sql";
+import { isStartupUnfinished, resumeMysqldStartup } from "../../../mysqld/lifecycle/startupSteps";
+import { findSiteChannelRow } from "../../../replicaCluster/channel";
+import { REMOVE_SITE_CHANNEL_SQL } from "../../../replicaCluster/sql";
+import { computeReceivedGtids } from "../gtidSets";
+import type { MysqldActionHandler } from "./context";
+
+/** An applier waits up to 60 s for the rest of a transaction that it has received in part. */
+const STOP_TIMEOUT_MS = 90_000;
+
+export const startMysqld: MysqldActionHandler<"startMysqld"> = async ({ server }) => {
+  await server.withoutExitReports(() => startOrAdoptMysqld(server));
+  return buildMysqldReadyEvent(server);
+};
+
+export async function startOrAdoptMysqld(server: MysqldServer): Promise<void> {
+  if ((await server.readProcessState()).pid === undefined) await bootMysqld(server);
+  else if (await isStartupUnfinished(server)) await resumeMysqldStartup(server, () => stopAppliers(server));
+}
+
+/** The receiver keeps running, because the primary's commits may need its acknowledgements. */
+async function stopAppliers(server: MysqldServer): Promise<void> {
+  const session = server.session("control");
+  const channels = await session.query("SHOW REPLICA STATUS", STOP_TIMEOUT_MS);
+  if (findSiteChannelRow(channels)) await session.batch(REMOVE_SITE_CHANNEL_SQL, STOP_TIMEOUT_MS);
+  if (findDefaultChannel(channels))
+    await session.query(`${STOP_APPLIER_SQL} FOR CHANNEL ''`, STOP_TIMEOUT_MS);
+}
+
+/** Reports the GTID sets and the server UUID. */
+export async function buildMysqldReadyEvent(server: MysqldServer): Promise<MysqldActionEvent> {
+  const session = server.session("observe");
+  const sets = await server.readGtidSets(session);
+  const received = computeReceivedGtids(sets);
+  const { uuid } = await session.row("SELECT @@global.server_uuid uuid");
+  return { type: "mysqldReady", received, executed: sets.executed, serverUuid: String(uuid) };
+}

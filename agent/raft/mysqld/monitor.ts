@@ -1,0 +1,388 @@
+/**
+ * Monitors an armed primary. It nudges commits whose acknowledgement was lost, and reports stalls. If anyone
+ * but the agent turns semi-sync off it kills mysqld, which could otherwise confirm commits without a quorum
+ * (I5).
+ */
+import { stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { WriteProbe } from "../../member/health/writeProbe";
+import type { RaftEvent, RaftTerm } from "../core/types";
+import { readFreeDiskBytes, probeDiskWrite } from "../../store/diskFull";
+import type { ExternalSemiSyncGuard } from "./acknowledgers/guard";
+import { BlockedWritesWatcher, type WriteBlocker } from "./blockedWrites";
+import { computeCommitSizeLimit, buildSetCommitSizeLimitSql } from "./commitLimit";
+import {
+  computeLargeCommitGraceMs,
+  updateBinlogGrowth,
+  findNewestBinlogPath,
+  type BinlogGrowth,
+} from "./logGrowth";
+import {
+  INITIAL_NUDGE_STATE,
+  MAX_PENDING_NUDGES,
+  planSemiSyncNudge,
+  type SemiSyncNudgeState,
+  type SemiSyncStatus,
+} from "./nudge";
+import type { MysqldServer } from "../../mysqld/server";
+import { isMysqldDownError, type SqlRow } from "../../mysqld/connections/session";
+import { buildSemiSyncNudgeSql } from "../../mysqld/sql";
+import { isSourceOrReplicaCluster } from "../../replicaCluster/rows";
+import { SITE_SESSION_NAME } from "../../replicaCluster/sql";
+
+/** With less free space than this, the next commits will not fit. */
+const MIN_FREE_BYTES = 2 ** 20;
+const DISK_CHECK_INTERVAL_MS = 500;
+const QUERY_TIMEOUT_MS = 2_000;
+/** The interval between repeated `stalled` events. */
+const STALL_REPEAT_MS = 10_000;
+/** A gap this long between two ticks means that the agent was paused and could not read any response. */
+const AGENT_PAUSE_MS = 5_000;
+/** A new primary defers its own work this long, so that waiting clients can log in and commit first. */
+export const CLIENT_HEAD_START_MS = 150;
+
+export class PrimaryHealthMonitor {
+  readonly writeProbe: WriteProbe;
+  private term: RaftTerm = 0;
+  /** When the probe that has not committed yet was started. */
+  private probeAt: number | undefined;
+  private probedAt = -Infinity;
+  /** Since when another session's lock has blocked the probe. */
+  private lockedAt: number | undefined;
+  private unresponsiveSince: number | undefined;
+  private stallReportedAt = -Infinity;
+  private awakeAt = Infinity;
+  /** The end of the agent's last pause. A stall of mysqld is measured from then at the earliest. */
+  private resumedAt = -Infinity;
+  /** The free bytes on the volume at the last check. */
+  private free = Infinity;
+  private diskCheckedAt = -Infinity;
+  private binlogPath: string | undefined;
+  private growth: BinlogGrowth | undefined;
+  /** Commits have completed since the binary log was last measured. */
+  private hasCommitted = false;
+  private readonly blockedWrites: BlockedWritesWatcher;
+  /** The commit size limit that was last set, in bytes. */
+  private limit: number | undefined;
+  private limiting = false;
+  private timer: NodeJS.Timeout | undefined;
+  private state: SemiSyncNudgeState = INITIAL_NUDGE_STATE;
+  private isOpen = false;
+  private openedAt = -Infinity;
+  private busy = false;
+  /** Nudges that have not committed yet, by slot. */
+  private readonly pendingNudges = new Set<number>();
+  private last: SemiSyncStatus | undefined;
+
+  constructor(
+    private readonly server: MysqldServer,
+    private readonly emit: (event: RaftEvent) => void,
+    private readonly guard: Pick<ExternalSemiSyncGuard, "check" | "reset">,
+  ) {
+    this.writeProbe = new WriteProbe(server);
+    this.blockedWrites = new BlockedWritesWatcher(server, (by) =>
+      this.emit({ type: "blocked", term: this.term, by }),
+    );
+  }
+
+  /** The number of waiting commits at the last poll. */
+  get waiting(): number | undefined {
+    return this.timer === undefined ? undefined : this.last?.waiting;
+  }
+
+  get waits(): SemiSyncStatus["waits"] {
+    return this.timer === undefined ? undefined : this.last?.waits;
+  }
+
+  /** What is blocking all writes, if anything. */
+  get blocked(): WriteBlocker | undefined {
+    return this.blockedWrites.current;
+  }
+
+  /** The term in which clients may write here, if there is one. */
+  get openTerm(): RaftTerm | undefined {
+    return this.isOpen && !this.server.quiesced ? this.term : undefined;
+  }
+
+  private get isFull(): boolean {
+    return this.free < MIN_FREE_BYTES;
+  }
+
+  start(term: RaftTerm): void {
+    this.term = term;
+    this.stallReportedAt = -Infinity;
+    if (this.timer !== undefined) return;
+    this.state = INITIAL_NUDGE_STATE;
+    this.probeAt =
+      this.unresponsiveSince =
+      this.lockedAt =
+      this.binlogPath =
+      this.growth =
+      this.limit =
+        undefined;
+    this.awakeAt = performance.now();
+    this.timer = setInterval(() => void this.tick(), this.server.limits.monitorMs);
+    this.free = Infinity;
+    this.readFree().catch(() => undefined);
+  }
+
+  /**
+   * The limit is set in the batch that opens the primary, because a session keeps the limit of its first
+   * write.
+   */
+  buildInitialLimitSql(): string[] {
+    this.limit = this.computeLimit(undefined);
+    return this.limit === undefined ? [] : [buildSetCommitSizeLimitSql(this.limit)];
+  }
+
+  /** From here on, semi-sync must stay on and the probe must commit. */
+  opened(): void {
+    this.isOpen = true;
+    this.openedAt = performance.now();
+    // This many replicas have acknowledged the barrier, so they need no nudge.
+    if (this.state === INITIAL_NUDGE_STATE)
+      this.state = { ...INITIAL_NUDGE_STATE, clients: this.server.armedWith };
+  }
+
+  stop(): void {
+    clearInterval(this.timer);
+    this.timer = undefined;
+    if (this.isOpen) this.server.ledUntil = performance.now();
+    this.isOpen = false;
+    this.blockedWrites.reset();
+    this.guard.reset();
+    this.writeProbe.stop();
+    this.probeAt = undefined;
+    // The site session could reopen a mysqld that is being fenced.
+    if (isSourceOrReplicaCluster(this.server))
+      this.server.session(SITE_SESSION_NAME).abort(new Error("this member is no longer the primary"));
+    // On a replica the limit would stop the applier.
+    if (this.limiting) this.server.session("limit").abort(new Error("this member is no longer the primary"));
+    for (const slot of this.pendingNudges)
+      this.server.session(`nudge${slot}`).abort(new Error("this member is no longer the primary"));
+  }
+
+  private detectAgentPause(now: number): void {
+    if (now - this.awakeAt > AGENT_PAUSE_MS) this.resumedAt = now;
+    this.awakeAt = now;
+  }
+
+  private async tick(): Promise<void> {
+    this.detectAgentPause(performance.now());
+    if (this.busy) return;
+    this.busy = true;
+    const { armedWith } = this.server;
+    const queriedAt = performance.now();
+    try {
+      const [rows = [], replicas] = await this.server
+        .session("monitor")
+        .batch(["SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source%'", "SHOW REPLICAS"], 1_000);
+      this.unresponsiveSince = undefined;
+      if (this.timer === undefined) return;
+      const status = parseSemiSyncStatus(rows);
+      const fingerprint = JSON.stringify([status.clients, replicas]);
+      void this.guard.check({ fingerprint, isEnforced: status.on });
+      await this.onStatus(status, armedWith);
+    } catch (error) {
+      this.unresponsiveSince ??= queriedAt;
+      if (this.timer !== undefined) await this.onFailure(error);
+    } finally {
+      this.busy = false;
+    }
+  }
+
+  /**
+   * A primary that refuses connections is shutting down and is killed. The shutdown would confirm
+   * unacknowledged commits (mysql.md, Waiting commits) and keep clients out for several seconds. A primary
+   * that stays unresponsive is reported as stalled.
+   */
+  private async onFailure(error: unknown): Promise<void> {
+    this.server.options.log("failed to read the primary's semi-sync status", {
+      error: getErrorMessage(error),
+    });
+    if (!this.isOpen) return;
+    if (!isMysqldDownError(error)) return this.reportIfStalled();
+    this.stop();
+    this.server.options.log(
+      "mysqld is shutting down while it is the primary; killing it so that it cannot confirm unreplicated commits",
+    );
+    await this.server.kill();
+  }
+
+  /**
+   * @param armedWithAtQuery k when the query was sent. A response from before semi-sync was enabled is stale.
+   */
+  private async onStatus(status: SemiSyncStatus, armedWithAtQuery: number): Promise<void> {
+    this.last = status;
+    if (this.isOpen && armedWithAtQuery > 0 && this.server.armedWith > 0 && !status.on) {
+      this.stop();
+      this.server.options.log(
+        "semi-sync was turned off on the primary; killing mysqld so that it cannot confirm unreplicated commits",
+      );
+      return this.server.kill();
+    }
+    const [state, write] = planSemiSyncNudge(this.state, status, {
+      now: performance.now(),
+      nudgeMs: this.server.limits.nudgeMs,
+    });
+    this.hasCommitted ||= state.acknowledged !== this.state.acknowledged;
+    this.state = state;
+    if (write && this.server.barrierBegun) this.nudge();
+    if (this.isOpen && performance.now() - this.openedAt >= CLIENT_HEAD_START_MS) {
+      this.checkDisk();
+      this.probe();
+      const { probeAt, lockedAt } = this;
+      this.blockedWrites.watch({
+        since: earliest(state.stalledAt, probeAt, lockedAt),
+        isLock: lockedAt !== undefined && state.stalledAt === undefined,
+      });
+    }
+    this.reportIfStalled();
+  }
+
+  /**
+   * On a full disk mysqld waits for space indefinitely, so a stall is reported sooner than on a slow disk.
+   */
+  private checkDisk(): void {
+    const now = performance.now();
+    if (now - this.diskCheckedAt < DISK_CHECK_INTERVAL_MS) return;
+    this.diskCheckedAt = now;
+    void this.readFree()
+      .then(() => this.limitCommits())
+      .catch(() => undefined);
+    this.measureBinlog(this.server.options.paths.datadir).catch(() => undefined);
+  }
+
+  private async readFree(): Promise<void> {
+    this.free = await readFreeDiskBytes(this.server.options.paths.datadir);
+  }
+
+  /**
+   * An idle primary keeps measuring the same file. A new one matters only after a commit or while the probe
+   * waits.
+   */
+  private async measureBinlog(datadir: string): Promise<void> {
+    const { hasCommitted: passed } = this;
+    this.hasCommitted = false;
+    if (passed || this.probeAt !== undefined || this.binlogPath === undefined)
+      this.binlogPath = await findNewestBinlogPath(datadir);
+    const { size } = await stat(this.binlogPath);
+    this.growth = updateBinlogGrowth(this.growth, size, passed);
+  }
+
+  /** Without replicas, a transaction need not fit on any other volume, so only the user's limit applies. */
+  private computeLimit(last: number | undefined): number | undefined {
+    const { armedWith, askedCommitLimit: asked } = this.server;
+    return computeCommitSizeLimit(armedWith > 0 ? this.free : Infinity, { last, asked });
+  }
+
+  private async limitCommits(): Promise<void> {
+    const limit = this.computeLimit(this.limit);
+    if (limit === undefined || this.server.armedWith < 0 || !this.isOpen || this.limiting) return;
+    this.limiting = true;
+    this.limit = limit;
+    try {
+      await this.server.session("limit").query(buildSetCommitSizeLimitSql(limit), QUERY_TIMEOUT_MS);
+    } catch {
+      this.limit = undefined; // The next disk check tries again.
+    } finally {
+      this.limiting = false;
+    }
+  }
+
+  /**
+   * A hung disk shows in no semi-sync counter, because a commit hangs before it waits for replicas. Only a
+   * committed row proves that the disk works.
+   */
+  private probe(): void {
+    const now = performance.now();
+    const isUrgent = this.isFull || this.lockedAt !== undefined;
+    if (
+      this.probeAt !== undefined ||
+      now - this.probedAt < (isUrgent ? DISK_CHECK_INTERVAL_MS : this.server.limits.probeMs)
+    )
+      return;
+    this.probedAt = this.probeAt = now;
+    void this.runProbe(now).finally(() => (this.probeAt = undefined));
+  }
+
+  /**
+   * Never rejects. A probe that fails or that a client's lock blocks is not a stall, but proves nothing about
+   * the disk either: the lock may itself be waiting for a commit that hangs. The disk is then tested with a file.
+   */
+  private async runProbe(at: number): Promise<void> {
+    const outcome = await this.writeProbe.run();
+    this.lockedAt = outcome === "locked" ? (this.lockedAt ?? at) : undefined;
+    if (outcome === "committed") this.hasCommitted = true;
+    else if (this.isOpen)
+      await probeDiskWrite(join(dirname(this.server.options.paths.datadir), "probe")).catch(() => undefined);
+  }
+
+  /**
+   * Reports a stall if commits, the probe or all queries take too long without progress (docs/adr/0009). The
+   * event is repeated until the core steps down, because the stall may outlast whatever the core was waiting
+   * for.
+   */
+  private reportIfStalled(): void {
+    const now = performance.now();
+    this.detectAgentPause(now);
+    if (!this.isStalled(now)) this.stallReportedAt = -Infinity;
+    else if (now - this.stallReportedAt >= STALL_REPEAT_MS) {
+      this.stallReportedAt = now;
+      this.emit({ type: "stalled", term: this.term });
+    }
+  }
+
+  private isStalled(now: number): boolean {
+    const { stalledMs, fullMs } = this.server.limits;
+    const limitMs = this.isOpen && this.isFull ? fullMs : stalledMs;
+    if (now - this.resumedAt < limitMs) return false;
+    const { movedAt } = this.blockedWrites;
+    // A large commit that is sent to replicas holds up the probe, too.
+    const isLate = (since = Infinity, moreMs = 0): boolean =>
+      now - Math.max(since, movedAt) >= limitMs + moreMs;
+    const diskMs = this.isFull ? 0 : computeLargeCommitGraceMs(this.growth);
+    return (
+      isLate(this.state.stalledAt) ||
+      isLate(this.probeAt, diskMs) ||
+      now - (this.unresponsiveSince ?? Infinity) >= limitMs
+    );
+  }
+
+  /**
+   * Writes a nudge in the background. Never call this before the barrier, which must be the term's first
+   * transaction.
+   */
+  private nudge(): void {
+    const slot = Array.from({ length: MAX_PENDING_NUDGES }, (_, at) => at).find(
+      (at) => !this.pendingNudges.has(at),
+    );
+    if (slot === undefined) return;
+    this.pendingNudges.add(slot);
+    void this.server
+      .session(`nudge${slot}`)
+      .query(buildSemiSyncNudgeSql(slot))
+      .catch(() => undefined)
+      .finally(() => this.pendingNudges.delete(slot));
+  }
+}
+
+function earliest(...times: readonly (number | undefined)[]): number | undefined {
+  const known = times.filter((at) => at !== undefined);
+  return known.length === 0 ? undefined : Math.min(...known);
+}
+
+export function parseSemiSyncStatus(rows: readonly SqlRow[]): SemiSyncStatus {
+  const values = new Map(
+    rows.map((row) => [String(row["Variable_name"]).toLowerCase(), String(row["Value"])]),
+  );
+  const value = (name: string): string => values.get(`rpl_semi_sync_source_${name}`) ?? "";
+  return {
+    on: value("status") === "ON",
+    clients: Number(value("clients")),
+    waiting: Number(value("wait_sessions")),
+    acknowledged: Number(value("yes_tx")),
+    waits: { count: Number(value("tx_waits")), seconds: Number(value("tx_wait_time")) / 1e6 },
+  };
+}

@@ -1,0 +1,117 @@
+/** Queries another member's mysqld. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Duplex } from "node:stream";
+import type { Connection as CoreConnection } from "mysql2";
+import type { Connection } from "mysql2/promise";
+import type { GtidText } from "../../../api/mysql/gtid";
+import type { MemberId } from "../core/types";
+import { connectToMysqld } from "../../mysqld/connections/connect";
+import type { MysqlCredentials, ManagedMysqldOptions } from "../../mysqld/options";
+import { ER_ACCESS_DENIED, getMysqlErrorNumber, type SqlRow } from "../../mysqld/connections/session";
+import { getReplicationAccount } from "../../mysqld/sql";
+import { withTimeout } from "../../runtime/timeout";
+import { parseOwnedGtids } from "./gtidSets";
+
+const QUERY_TIMEOUT_MS = 5_000;
+const GTIDS_QUERY =
+  "SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed, @@version version, @@offline_mode offline";
+const STREAM_STALL_MS = 15_000;
+
+interface PeerGtids {
+  readonly isOffline: boolean;
+  readonly executed: GtidText;
+  /** The transactions in progress. A commit that is waiting for an acknowledgement appears only here. */
+  readonly owned: GtidText;
+  readonly version: string;
+  /** The replication password that the peer accepted. Members see a changed Secret at different times. */
+  readonly password: string;
+}
+
+/**
+ * Logs in with the replication account, runs the optional statement `first`, and reads the peer's GTIDs.
+ * @throws the connection's or the server's error; Error on a timeout
+ */
+export async function queryPeerGtids(
+  options: ManagedMysqldOptions,
+  member: MemberId,
+  first?: string,
+): Promise<PeerGtids> {
+  const { connection, password } = await connectToPeer(options, member);
+  try {
+    const result = Promise.resolve(first && connection.query(first)).then(() =>
+      connection.query(GTIDS_QUERY),
+    );
+    const [rows] = await withTimeout(
+      result,
+      QUERY_TIMEOUT_MS,
+      () => new Error(`the member's mysqld did not respond within ${QUERY_TIMEOUT_MS} ms`),
+    );
+    const [{ executed = "", owned = "", version = "", offline } = {}] = rows as Partial<
+      Record<string, string>
+    >[];
+    return { executed, owned: parseOwnedGtids(owned), version, isOffline: Number(offline) !== 0, password };
+  } finally {
+    connection.destroy();
+  }
+}
+
+/** The parts of a connection that mysql2's promise types omit. */
+type StreamingConnection = { readonly connection: CoreConnection & { readonly stream: Duplex } };
+
+/**
+ * Lets `work` read results of any size row by row.
+ * @throws the connection's or the server's error; Error if the peer stops sending
+ */
+export async function withPeerRowStream<T>(
+  options: ManagedMysqldOptions,
+  member: MemberId,
+  work: (query: (sql: string) => AsyncIterable<SqlRow>) => Promise<T>,
+): Promise<T> {
+  const { connection } = (await connectToPeer(options, member)).connection as unknown as StreamingConnection;
+  let timer: NodeJS.Timeout | undefined;
+  const lost = new Promise<never>((_, reject) => {
+    const stalled = new Error(`the member's mysqld sent nothing for ${STREAM_STALL_MS} ms`);
+    timer = setTimeout(() => reject(stalled), STREAM_STALL_MS);
+    connection.stream.on("data", () => timer?.refresh());
+    connection.on("error", reject);
+  });
+  try {
+    return await Promise.race([work((sql) => connection.query(sql).stream()), lost]);
+  } finally {
+    clearTimeout(timer);
+    connection.destroy();
+    connection.stream.destroy(); // mysql2 only half-closes the socket, so the server would keep sending.
+  }
+}
+
+interface PeerConnection {
+  readonly connection: Connection;
+  readonly password: string;
+}
+
+export async function connectToPeer(
+  options: ManagedMysqldOptions,
+  member: MemberId,
+): Promise<PeerConnection> {
+  const { previousPassword, ...account } = getReplicationAccount(await options.secrets());
+  return connectWithAccount(options, member, account).catch((error: unknown) => {
+    if (previousPassword === undefined || getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
+    return connectWithAccount(options, member, { ...account, password: previousPassword });
+  });
+}
+
+async function connectWithAccount(
+  options: ManagedMysqldOptions,
+  member: MemberId,
+  account: MysqlCredentials,
+): Promise<PeerConnection> {
+  const { username: user, password } = account;
+  const { agentTls } = options.paths;
+  const file = (name: string): Promise<Buffer> => readFile(join(agentTls ?? "", name));
+  const ssl =
+    agentTls === undefined
+      ? { rejectUnauthorized: false } // The account requires TLS even without certificates.
+      : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
+  return { connection: await connectToMysqld({ ...options.locate(member), user, password, ssl }), password };
+}

@@ -1,0 +1,81 @@
+import { expect, test } from "vitest";
+import { KeyringUnavailableError } from "../../../lib/keyring/sealed";
+import type { RaftEvent, MysqldAction } from "../core/types";
+import type { PrimaryHealthMonitor } from "./monitor";
+import { MysqldActionRunner } from "./runner";
+import type { MysqldServer } from "../../mysqld/server";
+
+/**
+ * Fakes a responsive mysqld. An undefined pid means that its exit was reported before the response was read.
+ */
+function createFakeServer(runningPid: number | undefined): MysqldServer {
+  const server = {
+    runningPid,
+    isStartupComplete: true,
+    readProcessState: () => Promise.resolve({ pid: 7 }),
+    withoutExitReports: (work: () => Promise<void>) => work(),
+    session: () => ({ row: () => Promise.resolve({ uuid: "u" }) }),
+    readGtidSets: () => Promise.resolve({ retrieved: "", executed: "" }),
+  };
+  return server as unknown as MysqldServer;
+}
+
+test.each([
+  { name: "reports a running mysqld as ready", pid: 7, told: ["mysqldReady"] },
+  {
+    name: "reports the exit of a mysqld that died while it was being reported as ready",
+    pid: undefined,
+    told: ["mysqldReady", "mysqldExited"],
+  },
+])("$name", async ({ pid, told }) => {
+  const events: RaftEvent[] = [];
+  const runner = new MysqldActionRunner(createFakeServer(pid), {} as PrimaryHealthMonitor, (event) =>
+    events.push(event),
+  );
+  runner.start(0, { verb: "startMysqld" });
+  await expect.poll(() => events.map(({ type }) => type), { timeout: 10_000 }).toEqual(told);
+});
+
+test("does not cancel a completed action, which would close its session", async () => {
+  const aborted: string[] = [];
+  const session = (purpose: string) => ({
+    batch: () => Promise.resolve([[], []]),
+    query: () => Promise.resolve([]),
+    abort: () => void aborted.push(purpose),
+  });
+  const logins = { hold: () => Promise.resolve(), rejectClients: () => Promise.reject(new Error("enough")) };
+  const options = { secrets: () => Promise.resolve({ system: { username: "u", password: "p" } }) };
+  const server = { session, logins, options, limits: {}, waitForKilledStatements: () => Promise.resolve() };
+  const ends: string[] = [];
+  const runner = new MysqldActionRunner(
+    server as unknown as MysqldServer,
+    {} as PrimaryHealthMonitor,
+    ({ type }) => {
+      ends.push(type);
+      if (type === "closedAhead") runner.start(1, { verb: "follow" } as MysqldAction);
+    },
+  );
+  runner.start(1, { verb: "closeAhead" });
+  await expect.poll(() => ends, { timeout: 10_000 }).toEqual(["closedAhead", "failed"]);
+  expect(aborted).toEqual([]);
+});
+
+test.each([
+  { verb: "startMysqld", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
+  { verb: "rewind", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
+  { verb: "startMysqld", error: new Error("Secret shop-system is missing"), reason: undefined },
+])("classifies a failed $verb as $reason by the error's type", async ({ verb, error, reason }) => {
+  const fail = (): Promise<never> => Promise.reject(error);
+  const server = Object.assign(createFakeServer(undefined), {
+    readProcessState: () => Promise.resolve({}),
+    waitUntilExited: () => Promise.resolve(),
+    options: { paths: {}, host: {} },
+    userConfig: fail,
+    keyring: { loadBinlogKeys: fail },
+  });
+  const event = await new Promise((resolve) =>
+    new MysqldActionRunner(server, {} as PrimaryHealthMonitor, resolve).start(0, { verb } as MysqldAction),
+  );
+  expect(event).toMatchObject({ type: "failed", reason: error.message });
+  expect(server.startErrorReason).toBe(reason);
+});

@@ -1,0 +1,71 @@
+/**
+ * The mysqld interface for a witness, which never runs mysqld. It still uses the supervisor for shutdowns and
+ * bundle updates.
+ */
+import type { RaftEvent } from "../core/types";
+import type { RaftMysqld } from ".";
+import { SupervisorClient } from "../../mysqld/lifecycle/supervisorClient";
+
+export interface WitnessMysqldOptions {
+  readonly supervisorSocket: string;
+  log(text: string, fields?: Readonly<Record<string, unknown>>): void;
+}
+
+/** Connects to the supervisor. Every action fails, but the core requests none from a witness. */
+export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqldOptions): RaftMysqld {
+  let listener: (event: RaftEvent) => void = () => undefined;
+  const supervisor = new SupervisorClient(supervisorSocket, {
+    onExit: () => undefined,
+    onShutdown: () => listener({ type: "shutdown" }),
+    onLost: (error) => log("lost the connection to the supervisor", { error: error.message }),
+  });
+  return {
+    start(term, { verb }) {
+      const reason = "a witness has no mysqld";
+      setImmediate(() => listener({ type: "failed", term, verb, reason }));
+    },
+    supersede: () => undefined,
+    listen: (next) => void (listener = next),
+    async inspect() {
+      await supervisor.request({ do: "state" });
+      return { mysqld: "down", writable: false, unsafeData: false };
+    },
+    beat: () => undefined,
+    suspend: () => undefined,
+    watchdog: () => Promise.resolve(),
+    setLeaderGtids: () => undefined,
+    expectReceivers: () => undefined,
+    stop: () => Promise.resolve(),
+    findLongTransactions: () => Promise.resolve(undefined),
+    snapshot: () => ({}),
+    applyOnlineConfig: () => undefined,
+    declare: () => "a witness has no mysqld",
+    inspectAccounts: () => Promise.reject(new Error("a witness has no accounts")),
+    declared: () => ({ isComplete: false, users: [], databases: [] }),
+    addPasswords: () => 0,
+    tables: { runBatch: () => Promise.reject(new Error("a witness has no tables")) },
+    about: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
+    often: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
+    explain: () => Promise.resolve({ noPlan: "a witness has no mysqld" }),
+    listOwnUsers: () => Promise.resolve([]),
+    isExcludedLogin: () => false,
+    async setOutput(settings) {
+      await supervisor.request({ do: "output", settings }).catch(() => undefined);
+    },
+    checkUpgrade: () => Promise.resolve([]),
+    setDelay: () => undefined,
+    throttleCommits: () => undefined,
+    setRootAccess: () => undefined,
+    setReadOnly: () => undefined,
+    setSite: () => undefined,
+    openLink: () => Promise.reject(new Error("a witness has no replication link")),
+    handleSiteRequest: () => Promise.reject(new Error("a witness has no mysqld")),
+    setStopped: () => undefined,
+    testDisk: () => undefined,
+    getShutdownRemainingMs: () => 0,
+    async tryBundle(path) {
+      await supervisor.request({ do: "bundle", path });
+    },
+    readBundleRejection: async () => (await supervisor.request({ do: "state" })).refusedBundle,
+  };
+}

@@ -1,0 +1,129 @@
+/** Derives the state of the replication channel from the leader to its replication link. */
+import {
+  containsGtidSet,
+  countGtids,
+  parseGtidSet,
+  subtractGtidSet,
+  type GtidSet,
+} from "../../api/mysql/gtid";
+import { stripGtidWhitespace, hasSourcePurgedBinlogs, redactMysqlError } from "../mysqld/server";
+import type { SqlRow } from "../mysqld/connections/session";
+import { SITE_CHANNEL_NAME } from "./sql";
+
+export interface SiteChannelState {
+  /** True if the channel is connected and recently received transactions have been applied. */
+  readonly isCurrent: boolean;
+  readonly lagMs?: number;
+  /** True if a replication thread has stopped and will not restart automatically. */
+  readonly isEnded: boolean;
+  readonly isApplierStopped: boolean;
+  readonly problem?: string;
+  /** A transaction has failed and is not executed yet (progress.ts). */
+  readonly hasApplierError?: true;
+  readonly failedGtid?: string;
+  /** Transactions that the source is known to have and that are not executed here (progress.ts). */
+  readonly missing?: GtidSet;
+  /** The source has purged binary logs that this cluster needs. */
+  readonly isPurged?: true;
+  /** Retrieved_Gtid_Set at this poll. */
+  readonly came: GtidSet;
+  /**
+   * Retrieved_Gtid_Set at an earlier poll (at `behindSince`, in monotonic ms) that is not yet fully applied.
+   */
+  readonly awaited?: GtidSet;
+  readonly behindSince?: number;
+  /** The number of received transactions that the running applier has yet to apply. */
+  readonly backlog: number;
+  readonly executed: GtidSet;
+  readonly delayMs: number;
+}
+
+/** Some lag is tolerated because transactions are always in flight between two polls. */
+export const MAX_CAUGHT_UP_LAG_MS = 2_000;
+
+/** Finds the site channel in the result of SHOW REPLICA STATUS. */
+export const findSiteChannelRow = (status: readonly SqlRow[]): SqlRow | undefined =>
+  status.find((row) => row["Channel_Name"] === SITE_CHANNEL_NAME);
+
+export function parseSiteChannelState(
+  status: readonly SqlRow[],
+  before: SiteChannelState | undefined,
+  now: number,
+): SiteChannelState | undefined {
+  const row = findSiteChannelRow(status);
+  if (row === undefined) return undefined;
+  const threads = [row["Replica_IO_Running"], row["Replica_SQL_Running"]];
+  const isConnected = threads.every((thread) => thread === "Yes");
+  const isEnded = threads.includes("No");
+  const came = parseGtidSet(stripGtidWhitespace(row["Retrieved_Gtid_Set"]));
+  const executed = parseGtidSet(stripGtidWhitespace(row["Executed_Gtid_Set"]));
+  const backlog = row["Replica_SQL_Running"] === "Yes" ? countGtids(subtractGtidSet(came, executed)) : 0;
+  const delayMs = 1_000 * Number(row["SQL_Delay"] ?? 0);
+  const seen = {
+    isEnded,
+    isApplierStopped: row["Replica_SQL_Running"] === "No",
+    came,
+    executed,
+    backlog,
+    delayMs,
+    ...trackBacklogAge({ came, executed }, before, now),
+  };
+  if (!isConnected)
+    return {
+      ...seen,
+      isCurrent: false,
+      ...readReceiverError(row),
+      ...(hasSourcePurgedBinlogs(row) && { isPurged: true }),
+    };
+  // A delayed replica always has a backlog.
+  const lagMs = computeLagMs(row, seen.behindSince && (delayMs > 0 ? now : seen.behindSince), now);
+  return { ...seen, isCurrent: lagMs <= MAX_CAUGHT_UP_LAG_MS + delayMs, lagMs };
+}
+
+/** What a leader has received from the source, across channel resets. Commit times are Unix milliseconds. */
+export interface SourceCommitTimes {
+  /** When a new transaction last arrived, or when replication started, in monotonic milliseconds. */
+  readonly at: number;
+  /** The time of the newest received commit, and the GTIDs received up to it. */
+  readonly newest?: { readonly committedAt: number; readonly came: GtidSet };
+  /** The commit time up to which everything has been applied. */
+  readonly hasUntil?: number;
+}
+
+/**
+ * `committedAt` is the time of the last received commit, or 0 if there is none. Read it before the channel.
+ */
+export function updateSourceCommitTimes(
+  before: SourceCommitTimes,
+  { came, executed }: SiteChannelState,
+  committedAt: number,
+  now: number,
+): SourceCommitTimes {
+  const isNew = committedAt > (before.newest?.committedAt ?? 0);
+  const times = isNew ? { ...before, at: now, newest: { committedAt, came } } : before;
+  const done = [times.newest, before.newest].find((one) => one && containsGtidSet(executed, one.came));
+  return done ? { ...times, hasUntil: done.committedAt } : times;
+}
+
+function trackBacklogAge(
+  { came, executed }: Readonly<Record<"came" | "executed", GtidSet>>,
+  before: SiteChannelState | undefined,
+  now: number,
+): Pick<SiteChannelState, "awaited" | "behindSince"> {
+  if (containsGtidSet(executed, came)) return {};
+  const { awaited, behindSince } = before ?? {};
+  // Once the awaited set is applied, only later transactions are waiting.
+  return awaited === undefined || containsGtidSet(executed, awaited)
+    ? { awaited: came, behindSince: now }
+    : { awaited, behindSince };
+}
+
+function computeLagMs(row: SqlRow, behindSince: number | undefined, now: number): number {
+  if (behindSince === undefined) return 0;
+  return Math.max(Number(row["Seconds_Behind_Source"] ?? 0) * 1_000, Math.round(now - behindSince));
+}
+
+/** The receiver's error. The applier's may contain data, and is described by applierError.ts. */
+function readReceiverError({ Last_IO_Error: error }: SqlRow): Pick<SiteChannelState, "problem"> {
+  return typeof error === "string" && error !== "" ? { problem: redactMysqlError(error) } : {};
+}

@@ -1,0 +1,170 @@
+/**
+ * Rejoins a former writer after the other cluster was promoted by force (docs/design/protocol.md, Forced
+ * promotion and failback). Transactions that exist only here are saved to a file and rolled back in one
+ * transaction. That transaction also inserts the row that records it, so the next leader finds it either
+ * complete or not started. The new writer then marks all those GTIDs as executed, so that it never receives
+ * them, and only then does this cluster start replicating.
+ */
+import { join } from "node:path";
+import { formatCount } from "../../utils/formatCount";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { getInstanceName } from "../../api/kinds/names";
+import {
+  containsGtidSet,
+  countGtids,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtidSet,
+  type GtidSet,
+} from "../../api/mysql/gtid";
+import type { DemotionNotice, WriterRoleRequest } from "../../api/wire/site";
+import { isDiscardFullySaved, saveDiscardedTransactions } from "../binlog/discarded";
+import { locateTransactions } from "../binlog/locate";
+import { readSavedServerUuid } from "../mysqld/lifecycle/boot";
+import { readAgentUsernames } from "../mysqld/clients/gate";
+import { stripGtidWhitespace, redactMysqlError, type MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/connections/session";
+import { injectEmptyTransactions } from "./skipTransactions";
+import { buildInsertSiteRowSql, SELECT_GTID_SETS_SQL, CREATE_SITE_TABLE_SQL } from "./sql";
+import { rollBackRowChanges } from "./undo/apply";
+import { SELECT_FOREIGN_KEY_RULES_SQL, buildRollbackPlan } from "./undo/rollbackPlan";
+import { RollbackImpossibleError } from "./undo/invertRowEvent";
+import { findLatestSiteRowByKind, type WriterHistoryRow } from "./writer";
+
+type WriterState = Extract<WriterRoleRequest, { do: "return" }>;
+
+const QUERY_TIMEOUT_MS = 10_000;
+/**
+ * A failed rollback is retried because a lock may have blocked it, but rarely, since each attempt rereads
+ * every transaction.
+ */
+const RETRY_INTERVAL_MS = 60_000;
+/** Limits a GTID set in a message. The metadata next to the saved file has the complete set. */
+const MAX_GTID_TEXT_LENGTH = 400;
+
+export class SiteFailback {
+  /** The reason why the cluster cannot rejoin, without a final full stop. */
+  obstacle: string | undefined;
+  /**
+   * The GTID sets that the writer must skip, in order. It must never skip the rollback without the
+   * rolled-back transactions.
+   */
+  toNote: readonly string[] | undefined;
+  private writer: WriterState | undefined;
+  private retryAt = 0;
+  private isClean = false;
+
+  constructor(
+    private readonly server: MysqldServer,
+    readonly word: DemotionNotice,
+  ) {}
+
+  setWriterState(writer: WriterState): void {
+    this.writer = writer;
+  }
+
+  /** Runs the next step, and returns whether the cluster may start replicating. */
+  async advance(session: MysqlSession, rows: readonly WriterHistoryRow[]): Promise<boolean> {
+    const { writer, server, word } = this;
+    if (this.isClean || writer === undefined || performance.now() < this.retryAt) return this.isClean;
+    try {
+      const executed = parseGtidSet(
+        stripGtidWhitespace((await session.row(SELECT_GTID_SETS_SQL, QUERY_TIMEOUT_MS))["executed"]),
+      );
+      const purged = subtractGtidSet(parseGtidSet(writer.purged), executed);
+      if (!containsGtidSet(parseGtidSet(writer.base), purged))
+        throw new RollbackImpossibleError(
+          "the other cluster has purged binary logs written since its promotion",
+        );
+      const undone = findLatestSiteRowByKind("undone", rows, server.clusterIds);
+      if (undone?.epoch !== word.epoch)
+        await this.undo(session, subtractGtidSet(executed, parseGtidSet(writer.gtids)));
+      else {
+        this.toNote ??= [undone.gtids ?? "", formatGtidSet(executed)];
+        const isSkipped = containsGtidSet(parseGtidSet(writer.gtids), parseGtidSet(this.toNote.join(",")));
+        // Skip the purged transactions that the other cluster's agents wrote while it was a replica.
+        this.isClean = isSkipped && (await injectEmptyTransactions(session, purged, QUERY_TIMEOUT_MS)) === 0;
+      }
+      this.obstacle = undefined;
+    } catch (error) {
+      if (!(error instanceof RollbackImpossibleError)) throw error;
+      this.obstacle = `${error.message}. This cluster's data is unchanged`;
+      this.retryAt = performance.now() + RETRY_INTERVAL_MS;
+    }
+    return this.isClean;
+  }
+
+  /** @throws RollbackImpossibleError */
+  private async undo(session: MysqlSession, gtids: GtidSet): Promise<void> {
+    const { server, word } = this;
+    const [former = ""] = server.clusterIds;
+    const keys = await server.keyring?.loadBinlogKeys();
+    const found = await locateTransactions(this.index, gtids, keys);
+    if (found.missing > 0)
+      throw new RollbackImpossibleError(
+        `only this cluster has ${describeTransactions(gtids)}, and its binary logs are missing ${found.missing} of them`,
+      );
+    const [accounts, cascades] = [
+      await readAgentUsernames(server),
+      await session.query(SELECT_FOREIGN_KEY_RULES_SQL, QUERY_TIMEOUT_MS),
+    ];
+    const extra = await buildRollbackPlan(found.pieces, { keys, accounts, cascades });
+    const changing = subtractGtidSet(gtids, extra.idle);
+    const description = changing.size === 0 ? undefined : await this.saveTransactions(changing);
+    const note =
+      description === undefined ? "Nothing: the other cluster had every change." : `${description}.`;
+    try {
+      if (extra.obstacle !== undefined) throw new RollbackImpossibleError(extra.obstacle);
+      await session.query(CREATE_SITE_TABLE_SQL, QUERY_TIMEOUT_MS);
+      server.hasSiteTable = true;
+      const row = buildInsertSiteRowSql({
+        ...word,
+        former,
+        how: "undone",
+        gtids: formatGtidSet(gtids),
+        note,
+      });
+      await rollBackRowChanges(session, extra.changes, { first: row, keys });
+    } catch (error) {
+      if (!(error instanceof RollbackImpossibleError) && getMysqlErrorNumber(error) === undefined)
+        throw error;
+      const why = redactMysqlError(getErrorMessage(error)).replace(/\.$/, "");
+      throw new RollbackImpossibleError(
+        `only this cluster has ${description ?? describeTransactions(gtids)}; automatic rollback is not possible: ${why}`,
+      );
+    }
+    server.options.log("rolled back the transactions that the other cluster does not have", { note });
+  }
+
+  private get index(): string {
+    return join(this.server.options.paths.datadir, "binlog.index");
+  }
+
+  /**
+   * Saves the transactions to a file, and returns a description of them and their location.
+   * @throws RollbackImpossibleError unless all were saved, because nothing may be discarded without a copy.
+   */
+  private async saveTransactions(gtids: GtidSet): Promise<string> {
+    const { options, keyring } = this.server;
+    const { datadir, discarded: directory } = options.paths;
+    const keys = await keyring?.loadBinlogKeys();
+    const { pieces, missing } = await locateTransactions(this.index, gtids, keys);
+    const discard = {
+      gtids: formatGtidSet(gtids),
+      pieces,
+      ...(missing > 0 && { lacks: `the binary logs are missing ${formatCount(missing, "transaction")}` }),
+    };
+    const place = { directory, serverUuid: await readSavedServerUuid(datadir), at: new Date(), keys };
+    const saved = await saveDiscardedTransactions(discard, place);
+    const description = `${describeTransactions(gtids)} on ${getInstanceName(options.memberId)}, ${saved.kept}`;
+    if (!isDiscardFullySaved(saved))
+      throw new RollbackImpossibleError(`only this cluster has ${description}`);
+    return description;
+  }
+}
+
+function describeTransactions(gtids: GtidSet): string {
+  const text = formatGtidSet(gtids);
+  const shown = text.length > MAX_GTID_TEXT_LENGTH ? `${text.slice(0, MAX_GTID_TEXT_LENGTH)}…` : text;
+  return `${formatCount(countGtids(gtids), "transaction")} (${shown})`;
+}

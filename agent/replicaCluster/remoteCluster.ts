@@ -1,0 +1,134 @@
+/**
+ * Coordinates with a MySQL cluster in another Kubernetes cluster (docs/design/protocol.md, Across Kubernetes
+ * clusters). Each leader reads the remote primary through its replication link, and writes only to its own
+ * mysqld.
+ */
+import { escape } from "mysql2";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import { REMOTE_PRIMARY_STATE_SCHEMA, type RemotePrimaryState } from "../../api/wire/link";
+import {
+  detectForcedDemotion,
+  type DemotionNotice,
+  type WriterRoleResponse,
+  type SiteReplicationStatus,
+} from "../../api/wire/site";
+import type { MysqldServer } from "../mysqld/server";
+import type { MysqlSession } from "../mysqld/connections/session";
+import { getReplicationAccount } from "../mysqld/sql";
+import { assertReplicasCanAcknowledge } from "../accounts/system/acknowledged";
+import { queryReplicationLink } from "./linkClient";
+import { parseSiteRow } from "./sql";
+import { findLatestSiteRowByKind, findLatestSiteRow, type WriterHistoryRow } from "./writer";
+
+const QUERY_TIMEOUT_MS = 10_000;
+/** How often the writable cluster polls the remote one. */
+const POLL_INTERVAL_MS = 2_000;
+
+const CREATE_REQUEST_TABLE_SQL =
+  "CREATE TABLE IF NOT EXISTS porpoise.ask (cluster CHAR(36) NOT NULL PRIMARY KEY, epoch BIGINT UNSIGNED NOT NULL, until TIMESTAMP(3) NOT NULL) ENGINE=InnoDB CHARACTER SET ascii";
+
+export interface SitePairClusterIds {
+  /** The IDs of this cluster. `other` is the remote cluster's ID according to the spec. */
+  readonly ids: readonly string[];
+  readonly other: string;
+}
+
+/** Derives from the remote primary's data the response that its agent would give to `await`. */
+export function buildRemoteSiteResponse(
+  remote: RemotePrimaryState,
+  requiredGtids: string,
+  { ids, other }: SitePairClusterIds,
+): WriterRoleResponse {
+  const rows = remote.rows.map(parseSiteRow);
+  const { epoch = 0, writer } = findLatestSiteRow(rows, ids) ?? {};
+  const isNamed = writer === undefined || !ids.includes(writer);
+  const taken = findLatestSiteRowByKind("taken", rows, ids);
+  const toNote = findGtidsToSkip(remote, rows, ids);
+  const status: SiteReplicationStatus = {
+    phase: isNamed ? (remote.isReadOnly ? "closed" : "writes") : toNote ? "returns" : "follows",
+    epoch,
+    writer,
+    ...(taken && { taken: { epoch: taken.epoch, former: taken.former } }),
+  };
+  const missing = countGtids(subtractGtidSet(parseGtidSet(requiredGtids), parseGtidSet(remote.gtids)));
+  const { gtids, purged } = remote;
+  return { status, gtids, purged, base: taken?.gtids, missing, toNote, asks: remote.asks.includes(other) };
+}
+
+/**
+ * Applies to a remote cluster that has rolled back its unreplicated transactions and is not replicating yet
+ * (failback.ts).
+ */
+function findGtidsToSkip(
+  remote: RemotePrimaryState,
+  rows: readonly WriterHistoryRow[],
+  ids: readonly string[],
+): string[] | undefined {
+  const undone = findLatestSiteRowByKind("undone", rows, ids);
+  if (undone === undefined || !ids.includes(undone.writer)) return undefined;
+  const ends = ({ epoch, how }: WriterHistoryRow): boolean =>
+    epoch > undone.epoch || (epoch === undone.epoch && how === "taken");
+  return rows.some(ends) ? undefined : [undone.gtids ?? "", remote.gtids];
+}
+
+/** One instance lasts for one leadership term. */
+export class RemoteClusterMonitor {
+  /** The remote cluster's status when the writable cluster last polled it. */
+  seen: SiteReplicationStatus["far"];
+  /** Monotonic milliseconds. */
+  asksUntil = 0;
+  private nextPollAt = 0;
+  private isReadable = false;
+
+  constructor(private readonly server: MysqldServer) {}
+
+  /** @throws if the link or the remote primary does not respond. */
+  async waitForGtids(gtids: string, forMs: number): Promise<WriterRoleResponse> {
+    const { clusterIds: ids, followedSite } = this.server;
+    const remote = await queryReplicationLink(
+      this.server,
+      { about: "far", gtids, forMs },
+      REMOTE_PRIMARY_STATE_SCHEMA,
+    );
+    return buildRemoteSiteResponse(remote, gtids, { ids, other: followedSite?.clusterId ?? "" });
+  }
+
+  /** Starts a background poll if one is due. `epoch` is that of this cluster's latest row. */
+  watch(epoch: number, onDemotion: (demotion: DemotionNotice | undefined) => void): void {
+    if (performance.now() < this.nextPollAt) return;
+    this.nextPollAt = Infinity;
+    void this.waitForGtids("", 0)
+      .then(({ status, asks = false }) => {
+        this.seen = { phase: status.phase, asks };
+        onDemotion(detectForcedDemotion(status, { ids: this.server.clusterIds, epoch }));
+      })
+      .catch((error: unknown) => (this.seen = { problem: getErrorMessage(error) }))
+      .finally(() => (this.nextPollAt = performance.now() + POLL_INTERVAL_MS));
+  }
+
+  /** The remote cluster's link logs in with the replication account to read which cluster is the writer. */
+  async grantReadAccess(session: MysqlSession): Promise<void> {
+    if (this.isReadable) return;
+    const user = escape(getReplicationAccount(await this.server.options.secrets()).username);
+    const grantQuery = `SELECT 1 FROM mysql.db WHERE user = ${user} AND db = 'porpoise' AND select_priv = 'Y'`;
+    if ((await session.query(grantQuery, QUERY_TIMEOUT_MS)).length === 0) {
+      await assertReplicasCanAcknowledge(this.server, session);
+      await session.query(`GRANT SELECT ON porpoise.* TO ${user}@'%'`, QUERY_TIMEOUT_MS);
+    }
+    this.isReadable = true;
+  }
+
+  /**
+   * The request lasts for `forMs`, or until the writer of `epoch` is replaced. A duration of 0 cancels it.
+   */
+  async requestPromotion(session: MysqlSession, epoch: number, forMs: number): Promise<void> {
+    const until = `NOW(3) + INTERVAL ${forMs * 1_000} MICROSECOND`;
+    const rows = this.server.clusterIds.map((id) => `(${escape(id)}, ${epoch}, ${until})`).join(", ");
+    await session.batch(
+      [CREATE_REQUEST_TABLE_SQL, `REPLACE INTO porpoise.ask VALUES ${rows}`],
+      QUERY_TIMEOUT_MS,
+    );
+    this.asksUntil = performance.now() + forMs;
+  }
+}

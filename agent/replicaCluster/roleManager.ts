@@ -1,0 +1,505 @@
+/**
+ * Runs on the leader of a source or replica cluster. It replicates from the other cluster or accepts writes,
+ * according to the rows of `porpoise.site`, and executes the controller's commands during a promotion.
+ *
+ * Every statement that could make mysqld writable runs in one session, which fencing and switchovers kill
+ * before they make mysqld read-only (I5).
+ */
+import { getErrorMessage } from "../../utils/errorMessage";
+import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
+import type {
+  DemotionNotice,
+  TransactionSkipRequest,
+  WriterRoleResponse,
+  WriterRoleRequest,
+  SiteReplicationStatus,
+} from "../../api/wire/site";
+import type { LeadershipEpoch } from "../topology/member";
+import { closeMysqldToClients } from "../mysqld/clients/gate";
+import { stripGtidWhitespace, type MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/connections/session";
+import { waitForExecutedGtids } from "./awaitExecuted";
+import { RemoteClusterMonitor } from "./remoteCluster";
+import { buildSetReadOnlySql } from "../mysqld/sql";
+import { createSerialQueue } from "../runtime/serialQueue";
+import { SiteChannelManager } from "./channelManager";
+import { injectEmptyTransactions } from "./skipTransactions";
+import { queryExternalSource, MigrationCutover } from "./cutover";
+import {
+  hasWritePauseExpired,
+  isReplicaClusterPhase,
+  advanceSitePhase,
+  deriveSitePhase,
+  findSiteCommandBlocker,
+  type SiteRolePhase,
+} from "./phase";
+import { grantNewDatabasesToOwner } from "./ownerGrants";
+import { FailedTransactionSkipper } from "./failedTransaction";
+import { SiteFailback } from "./failback";
+import { isSourceOrReplicaCluster, isNewReplicaCluster, loadSiteDemotion, readSiteWriterRows } from "./rows";
+import { buildInsertSiteRowSql, SELECT_GTID_SETS_SQL, SITE_SESSION_NAME, CREATE_SITE_TABLE_SQL } from "./sql";
+import { buildSiteStatus } from "./status";
+import {
+  findPendingSiteDemotion,
+  getHighestSiteEpoch,
+  findLatestSiteRowByKind,
+  findLatestSiteRow,
+  pickLatestDemotion,
+  buildSiteSwitchoverRow,
+  buildForcedPromotionRow,
+  type WriterHistoryRow,
+} from "./writer";
+
+const POLL_INTERVAL_MS = 1_000;
+const QUERY_TIMEOUT_MS = 10_000;
+/** The timeout for one step of a command. It is short because clients are waiting to write. */
+const STEP_TIMEOUT_MS = 2_000;
+const PROMOTION_POLL_INTERVAL_MS = 50;
+const ER_DUP_ENTRY = 1062;
+
+export interface SiteRoleHooks {
+  /** Returns the term in which this member is the active leader, if it is. */
+  openTerm(): LeadershipEpoch | undefined;
+  /** Called when clients gain or lose the ability to write. */
+  changed(writes: boolean): void;
+  /** Lets the topology prepare before the cluster starts or stops accepting writes. */
+  prepare(session: MysqlSession, writes: boolean): Promise<void>;
+}
+
+export class SiteCommandRejectedError extends Error {}
+
+export class SiteRoleManager {
+  /** Undefined if this member is not the leader, or its cluster is neither a source nor a replica cluster. */
+  phase: SiteRolePhase | undefined;
+  private rows: readonly WriterHistoryRow[] = [];
+  private channelManager: SiteChannelManager;
+  private term: LeadershipEpoch | undefined;
+  private problem: string | undefined;
+  /** The row that makes the other cluster the writer. */
+  private switchoverRow: WriterHistoryRow | undefined;
+  /** Set once this leader has blocked writes for a failback. */
+  private failback: SiteFailback | undefined;
+  private cutOver: MigrationCutover | undefined;
+  /** The consent of the latest cutover request. */
+  private acceptSourceWrites = false;
+  private skipper: FailedTransactionSkipper | undefined;
+  private remoteCluster: RemoteClusterMonitor;
+  /** Serialises work, so that each task sees the phase that the previous one left. */
+  private readonly enqueue = createSerialQueue();
+  private isPolling = false;
+
+  constructor(
+    private readonly server: MysqldServer,
+    private readonly events: SiteRoleHooks,
+  ) {
+    this.channelManager = new SiteChannelManager(server);
+    this.remoteCluster = new RemoteClusterMonitor(server);
+    setInterval(() => this.tick(), POLL_INTERVAL_MS).unref();
+  }
+
+  /** True if the cluster's role prevents clients from writing. */
+  get isClosed(): boolean {
+    return this.phase !== undefined && this.phase.is !== "writes";
+  }
+
+  get status(): SiteReplicationStatus | undefined {
+    const { phase, rows, server } = this;
+    const { channel, heard, archive } = this.channelManager;
+    if (phase === undefined || this.events.openTerm() !== this.term) return undefined;
+    const problem = this.failback?.obstacle ?? this.problem;
+    const far = server.followedSite?.isFar === true ? this.remoteCluster.seen : undefined;
+    const clock = { now: performance.now(), wall: Date.now() };
+    return buildSiteStatus({ phase, rows, channel, heard, problem, archive, far }, server, clock);
+  }
+
+  /** Records that the other cluster was promoted by force, and blocks writes immediately. */
+  recordDemotion(demotion: DemotionNotice | undefined): void {
+    const { deposed } = this.server;
+    this.server.deposed = pickLatestDemotion(deposed, demotion);
+    if (this.server.deposed !== deposed) this.tick();
+  }
+
+  private derivePhase(): SiteRolePhase {
+    return deriveSitePhase(this.rows, this.server.clusterIds, this.server);
+  }
+
+  /**
+   * Called when this member has become the active leader. actions/open.ts has already decided whether clients
+   * may write.
+   */
+  opened(): void {
+    const { siteRows: rows } = this.server;
+    this.reset();
+    this.term = this.events.openTerm();
+    if (!isSourceOrReplicaCluster(this.server)) return;
+    this.rows = rows;
+    this.phase = isNewReplicaCluster(this.server, rows) ? { is: "follows" } : this.derivePhase();
+    this.tick();
+  }
+
+  /** Called when this member is no longer the leader. The caller must have killed the site session. */
+  reset(): void {
+    this.cutOver?.requestFor(0);
+    this.phase = this.term = this.problem = this.failback = this.cutOver = this.skipper = undefined;
+    this.channelManager = new SiteChannelManager(this.server);
+    this.remoteCluster = new RemoteClusterMonitor(this.server);
+    this.rows = [];
+  }
+
+  /** @throws SiteCommandRejectedError, or another error if mysqld does not respond. */
+  async handleCommand(request: WriterRoleRequest): Promise<WriterRoleResponse> {
+    if (this.events.openTerm() === undefined)
+      throw new SiteCommandRejectedError("this member is not the primary");
+    if (request.do === "await") return this.waitForGtids(request);
+    if (request.do === "return") return this.handleFailbackCommand(request);
+    if (request.do === "ask") return this.reportExternalSource({ check: request.check });
+    if (request.do === "cutOver") return this.requestCutover(request);
+    if (request.do === "skip") return this.skipFailedTransaction(request);
+    if (request.do === "far") return this.remoteCluster.waitForGtids(request.gtids, request.forMs);
+    return this.enqueue(async () => {
+      this.phase ??= this.derivePhase();
+      if (request.do === "want") return this.requestPromotion(request.forMs);
+      if (request.do === "take") return this.buildResponse(await this.forcePromotion(request.epoch));
+      if (request.do === "reopen" && request.confirmedEpoch !== undefined)
+        return this.confirm(request.confirmedEpoch);
+      if (request.do === "note")
+        return this.buildResponse(await this.skipGtids(request.gtids, request.forMs));
+      const reason = findSiteCommandBlocker(this.phase, request.do);
+      if (reason !== undefined) throw new SiteCommandRejectedError(reason);
+      if (request.do === "close") await this.pauseWrites(request.forMs);
+      else if (request.do === "reopen") await this.allowWrites();
+      else await this.transferWriterRole(request);
+      return this.buildResponse();
+    });
+  }
+
+  private async buildResponse(missing = 0): Promise<WriterRoleResponse> {
+    const { status } = this;
+    if (status === undefined)
+      throw new SiteCommandRejectedError("this member is not the primary of a source or replica cluster");
+    // Avoid the site session, which a failback may occupy for minutes.
+    const { executed, purged } = await this.server
+      .session("siteWait")
+      .row(SELECT_GTID_SETS_SQL, STEP_TIMEOUT_MS);
+    const { gtids: base } = findLatestSiteRowByKind("taken", this.rows, this.server.clusterIds) ?? {};
+    const clusterUuids = this.server.options.clusterUuids?.();
+    return {
+      status,
+      gtids: stripGtidWhitespace(executed),
+      purged: stripGtidWhitespace(purged),
+      base,
+      missing,
+      clusterUuids,
+    };
+  }
+
+  private get session(): MysqlSession {
+    return this.server.session(SITE_SESSION_NAME);
+  }
+
+  private tick(): void {
+    const term = this.events.openTerm();
+    if (term === undefined || term !== this.term) return;
+    // A source has a phase as soon as the controller has read its GTIDs, but no table to poll.
+    if ((!this.isClosed && !isSourceOrReplicaCluster(this.server)) || this.isPolling) return;
+    this.isPolling = true;
+    void this.enqueue(() => this.reconcile())
+      .then(
+        () => (this.problem = undefined),
+        (error: unknown) => {
+          if (this.term === term) this.problem = getErrorMessage(error);
+        },
+      )
+      .finally(() => {
+        this.isPolling = false;
+        // Poll quickly: nothing signals the arrival of the row that promotes this cluster, and clients are
+        // waiting to write.
+        if (this.phase?.is === "follows" && performance.now() < this.remoteCluster.asksUntil)
+          setTimeout(() => this.tick(), PROMOTION_POLL_INTERVAL_MS).unref();
+      });
+  }
+
+  /** Reads `porpoise.site` and acts on the role that it assigns to this cluster. */
+  private async reconcile(): Promise<void> {
+    const { server, events } = this;
+    if (this.phase && isReplicaClusterPhase(this.phase)) await loadSiteDemotion(server);
+    if (events.openTerm() === undefined) return;
+    this.rows = await readSiteWriterRows(this.session, QUERY_TIMEOUT_MS);
+    // A leader without a phase opened as a cluster on its own, so clients can write.
+    const before = this.phase ?? { is: "writes" };
+    // A new replica cluster has no row yet that records its role.
+    const phase = isNewReplicaCluster(server, this.rows)
+      ? before
+      : advanceSitePhase(before, this.rows, server.clusterIds, server);
+    if (phase.is !== "returns") this.failback = undefined;
+    const isNamed = isReplicaClusterPhase(before) && phase.is === "writes";
+    if (isNamed || hasWritePauseExpired(phase, performance.now())) return this.allowWrites();
+    // The phase changes afterwards, so that a failure to close is retried.
+    if (phase.is === "follows" && ["writes", "closed"].includes(before.is)) await this.blockWrites();
+    this.phase = phase;
+    await this.runPhase(phase);
+    if (server.followedSite?.isFar === true) await this.remoteCluster.grantReadAccess(this.session);
+  }
+
+  private async runPhase({ is: phase }: SiteRolePhase): Promise<void> {
+    const { server, rows } = this;
+    if (phase === "gives") return this.retryTransfer();
+    if (phase === "returns") return this.advanceFailback();
+    if (phase === "writes" && server.followedSite?.isFar === true)
+      this.remoteCluster.watch(findLatestSiteRow(rows, server.clusterIds)?.epoch ?? 0, (demotion) =>
+        this.recordDemotion(demotion),
+      );
+    if (phase !== "follows") return;
+    if (isNewReplicaCluster(server, rows)) await this.recordInitialRole();
+    const last = findLatestSiteRow(this.rows, server.clusterIds);
+    if (last !== undefined)
+      await this.channelManager.reconcile(last.how === undefined ? last.gtids : undefined);
+  }
+
+  private async confirm(epoch: number): Promise<WriterRoleResponse> {
+    await this.reconcile();
+    const { status } = this;
+    if (status?.phase === "unconfirmed" && status.epoch === epoch) await this.allowWrites();
+    return this.buildResponse();
+  }
+
+  private async requestPromotion(forMs: number): Promise<WriterRoleResponse> {
+    if (this.phase?.is === "follows")
+      await this.remoteCluster.requestPromotion(this.session, getHighestSiteEpoch(this.rows), forMs);
+    return this.buildResponse();
+  }
+
+  /** Replication resumes only after every transaction that exists only here has been rolled back. */
+  private async advanceFailback(): Promise<void> {
+    const { server, session, term } = this;
+    const demotion = findPendingSiteDemotion(this.rows, server.clusterIds, server.deposed);
+    if (demotion === undefined) return;
+    if (this.failback?.word.epoch !== demotion.epoch) {
+      await this.blockWrites();
+      await this.channelManager.removeChannel();
+      if (this.term !== term) return;
+      this.failback = new SiteFailback(server, demotion);
+      server.options.log("the other cluster was promoted by force; this cluster is now read-only", {
+        ...demotion,
+      });
+    }
+    const isClean = await this.failback.advance(session, this.rows);
+    if (isClean && this.events.openTerm() === term) await this.channelManager.reconcile();
+  }
+
+  private async handleFailbackCommand(
+    request: Extract<WriterRoleRequest, { do: "return" }>,
+  ): Promise<WriterRoleResponse> {
+    const { failback: returning } = this;
+    returning?.setWriterState(request);
+    this.tick();
+    const needsCopy = returning?.obstacle !== undefined;
+    return { ...(await this.buildResponse()), toNote: returning?.toNote, needsCopy };
+  }
+
+  /** Returns the number of received transactions that must be applied first, or 0 once promoted. */
+  private async forcePromotion(epoch: number, { ignoresBacklog = false } = {}): Promise<number> {
+    const { server, session } = this;
+    const { clusterIds: ids, deposed: told } = server;
+    await this.reconcile();
+    const phase = this.phase?.is;
+    if (phase === "closed" || phase === "gives")
+      throw new SiteCommandRejectedError("the cluster is switching over to the other cluster");
+    const row = buildForcedPromotionRow(this.rows, ids, { epoch, told });
+    if (typeof row === "string") throw new SiteCommandRejectedError(row);
+    if (findLatestSiteRowByKind("taken", this.rows, ids)?.epoch === epoch) return 0;
+    const { backlog = 0 } = this.channelManager.channel ?? {};
+    if (backlog > 0 && !ignoresBacklog) return backlog;
+    await this.channelManager.removeChannel();
+    await this.grantNewDatabases(row);
+    // Only on a replica cluster are the GTIDs that the other cluster is missing known to change no data.
+    const gtids =
+      phase === "follows"
+        ? stripGtidWhitespace((await session.row(SELECT_GTID_SETS_SQL, STEP_TIMEOUT_MS))["executed"])
+        : "";
+    await session.batch([CREATE_SITE_TABLE_SQL, buildInsertSiteRowSql({ ...row, gtids })], QUERY_TIMEOUT_MS);
+    server.hasSiteTable = true;
+    await this.reconcile();
+    return 0;
+  }
+
+  /** Completes a migration. A rejected grant must not prolong the downtime. */
+  private async grantNewDatabases({ former }: WriterHistoryRow): Promise<void> {
+    if (former !== EXTERNAL_SERVER_ID) return;
+    const { secrets, log } = this.server.options;
+    const { app } = await secrets();
+    if (!app) return;
+    await grantNewDatabasesToOwner(this.session, app.username).catch((error: unknown) => {
+      if (getMysqlErrorNumber(error) === undefined) throw error;
+      log("failed to grant the new databases to the application's account", {
+        error: getErrorMessage(error),
+      });
+    });
+  }
+
+  private async reportExternalSource(
+    options: Parameters<typeof queryExternalSource>[1],
+  ): Promise<WriterRoleResponse> {
+    const outside = await queryExternalSource(this.server, options);
+    return { ...(await this.buildResponse(await this.countMissing(outside.gtids))), outside };
+  }
+
+  private async countMissing(gtids: string): Promise<number> {
+    return countGtids(subtractGtidSet(parseGtidSet(gtids), parseGtidSet((await this.buildResponse()).gtids)));
+  }
+
+  /**
+   * Waits for queued work, so that the response to a cancellation (0) shows conclusively whether the cutover
+   * happened.
+   */
+  private async requestCutover({
+    forMs,
+    acceptSourceWrites = false,
+  }: Extract<WriterRoleRequest, { do: "cutOver" }>): Promise<WriterRoleResponse> {
+    this.acceptSourceWrites = acceptSourceWrites;
+    const take = async (isWanted: () => boolean, ignoresBacklog: boolean): Promise<void> => {
+      if (isWanted() && this.phase?.is === "follows")
+        await this.forcePromotion((this.status?.epoch ?? 0) + 1, { ignoresBacklog });
+      if (this.phase?.is !== "follows") this.cutOver?.requestFor(0);
+    };
+    this.cutOver ??= new MigrationCutover({
+      readSource: () => queryExternalSource(this.server, { acceptSourceWrites: this.acceptSourceWrites }),
+      countMissing: (gtids) => this.countMissing(gtids),
+      promote: (isWanted, ignoresBacklog) => this.enqueue(() => take(isWanted, ignoresBacklog)),
+      onError: (error) =>
+        this.server.options.log("cutover attempt failed; retrying", { error: getErrorMessage(error) }),
+    });
+    this.cutOver.requestFor(forMs);
+    await this.enqueue(() => this.reconcile());
+    return forMs > 0 && this.phase?.is === "follows"
+      ? this.reportExternalSource({ acceptSourceWrites })
+      : this.buildResponse();
+  }
+
+  private async skipFailedTransaction(request: TransactionSkipRequest): Promise<WriterRoleResponse> {
+    const { channelManager } = this;
+    this.skipper ??= new FailedTransactionSkipper({
+      enqueue: this.enqueue,
+      session: () => this.session,
+      removeChannel: () => channelManager.removeChannel(),
+      readChannel: async () => {
+        if (this.phase?.is !== "follows" || this.server.followedSite?.clusterId !== EXTERNAL_SERVER_ID)
+          throw new SiteCommandRejectedError("the cluster does not replicate from an external server");
+        const channel = await channelManager.refresh();
+        this.assertLeader();
+        return channel;
+      },
+    });
+    const skip = await this.skipper.handle(request);
+    return { ...(await this.buildResponse()), skip };
+  }
+
+  private async skipGtids(gtids: string, forMs: number): Promise<number> {
+    if (this.phase?.is !== "writes")
+      throw new SiteCommandRejectedError("the cluster cannot skip transactions because it is not writable");
+    return injectEmptyTransactions(this.session, parseGtidSet(gtids), forMs);
+  }
+
+  /**
+   * Records that a new cluster is a replica. From then on, only a row that names it as the writer makes it
+   * writable.
+   */
+  private async recordInitialRole(): Promise<void> {
+    const [former = ""] = this.server.clusterIds;
+    const { clusterId: writer } = this.server.followedSite ?? {};
+    if (writer === undefined) return;
+    await this.session.batch(
+      [CREATE_SITE_TABLE_SQL, buildInsertSiteRowSql({ epoch: 0, writer, former })],
+      QUERY_TIMEOUT_MS,
+    );
+    this.rows = await readSiteWriterRows(this.session, QUERY_TIMEOUT_MS);
+  }
+
+  private async pauseWrites(forMs: number): Promise<void> {
+    const { server, session } = this;
+    // Create the table before clients have to wait, since the switchover row will need it.
+    await session.query(CREATE_SITE_TABLE_SQL, STEP_TIMEOUT_MS);
+    server.hasSiteTable = true;
+    this.phase = { is: "closed", until: performance.now() + forMs };
+    await this.blockWrites();
+    setTimeout(() => this.tick(), forMs + 1).unref();
+  }
+
+  /** Disconnects all clients, as a local switchover does, so that no transaction can delay read_only. */
+  private async blockWrites(): Promise<void> {
+    this.events.changed(false);
+    await this.events.prepare(this.session, false);
+    await closeMysqldToClients(this.server, SITE_SESSION_NAME, STEP_TIMEOUT_MS);
+    this.assertLeader();
+    await this.session.batch(
+      ["SET SESSION lock_wait_timeout=1", "SET GLOBAL read_only=ON", "SET GLOBAL offline_mode=OFF"],
+      STEP_TIMEOUT_MS,
+    );
+  }
+
+  /** Call this before any statement that admits clients or writes (I5). */
+  private assertLeader(): void {
+    const term = this.events.openTerm();
+    if (term === undefined || term !== this.term) throw new Error("this member is no longer the primary");
+  }
+
+  private async allowWrites(): Promise<void> {
+    const { server, session, events } = this;
+    await this.channelManager.removeChannel();
+    await events.prepare(session, true);
+    this.assertLeader();
+    // A `blockWrites` that failed partway has left offline_mode on.
+    await session.batch(
+      [buildSetReadOnlySql(server.isReadOnly), "SET GLOBAL offline_mode=OFF"],
+      QUERY_TIMEOUT_MS,
+    );
+    this.phase = { is: "writes" };
+    server.options.log("this cluster is now the writable cluster", {});
+    events.changed(true);
+  }
+
+  private async transferWriterRole({
+    to,
+    own: gtids,
+  }: Extract<WriterRoleRequest, { do: "give" }>): Promise<void> {
+    const { server, session } = this;
+    const [own = ""] = server.clusterIds;
+    const closed = this.phase;
+    this.rows = await readSiteWriterRows(session, QUERY_TIMEOUT_MS);
+    this.switchoverRow = {
+      ...buildSiteSwitchoverRow(this.rows, own, to),
+      ...(gtids !== undefined && { gtids }),
+    };
+    this.phase = { is: "gives" };
+    try {
+      await session.query(buildInsertSiteRowSql(this.switchoverRow), STEP_TIMEOUT_MS);
+    } catch (error) {
+      // Only an error from mysqld proves that the row was rejected. Otherwise it may still commit.
+      if (getMysqlErrorNumber(error) !== undefined) this.phase = closed;
+      throw error;
+    }
+    await this.reconcile();
+  }
+
+  /**
+   * An earlier attempt may have timed out or be awaiting an acknowledgement. The primary key prevents a
+   * duplicate.
+   */
+  private async retryTransfer(): Promise<void> {
+    if (this.switchoverRow === undefined) return;
+    try {
+      await this.session.query(buildInsertSiteRowSql(this.switchoverRow), QUERY_TIMEOUT_MS);
+    } catch (error) {
+      if (getMysqlErrorNumber(error) !== ER_DUP_ENTRY) throw error;
+    }
+  }
+
+  private async waitForGtids(
+    request: Extract<WriterRoleRequest, { do: "await" }>,
+  ): Promise<WriterRoleResponse> {
+    const missing = await waitForExecutedGtids(this.server, request);
+    if (missing === 0) await this.enqueue(() => this.reconcile());
+    return this.buildResponse(missing);
+  }
+}

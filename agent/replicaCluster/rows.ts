@@ -1,0 +1,50 @@
+/** Reads the rows of `porpoise.site`, which record which cluster accepts writes. */
+import { parseDemotionLine, parseWriterEpochLine } from "../../api/wire/site";
+import type { MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/connections/session";
+import { deriveSitePhase } from "./phase";
+import { SELECT_SITE_ROWS_SQL, parseSiteRow } from "./sql";
+import { findLatestSiteRow, pickLatestDemotion, type WriterHistoryRow } from "./writer";
+
+const NO_SUCH_TABLE = 1146;
+
+type SiteContext = Pick<MysqldServer, "followedSite" | "clusterIds" | "deposed" | "minimumWriterEpoch">;
+
+/** False for most clusters, whose leaders then run none of these queries. */
+export const isSourceOrReplicaCluster = ({
+  followedSite,
+  hasSiteTable,
+  deposed,
+  minimumWriterEpoch,
+}: MysqldServer): boolean =>
+  hasSiteTable || followedSite !== undefined || deposed !== undefined || minimumWriterEpoch > 0;
+
+/** Reads whether the cluster was deposed, or may have been. A new pod has my.cnf before it has an intent. */
+export async function loadSiteDemotion(server: MysqldServer): Promise<void> {
+  const myCnf = await server.userConfig();
+  server.deposed = pickLatestDemotion(server.deposed, parseDemotionLine(myCnf));
+  server.minimumWriterEpoch = parseWriterEpochLine(myCnf);
+}
+
+/** @throws the server's error */
+export async function readSiteWriterRows(
+  session: MysqlSession,
+  limitMs?: number,
+): Promise<readonly WriterHistoryRow[]> {
+  try {
+    return (await session.query(SELECT_SITE_ROWS_SQL, limitMs)).map(parseSiteRow);
+  } catch (error) {
+    if (getMysqlErrorNumber(error) === NO_SUCH_TABLE) return [];
+    throw error;
+  }
+}
+
+/** True for a cluster that starts as a replica and has not recorded that in its data yet. */
+export const isNewReplicaCluster = (
+  { followedSite, clusterIds }: SiteContext,
+  rows: readonly WriterHistoryRow[],
+): boolean => followedSite?.begins === true && findLatestSiteRow(rows, clusterIds) === undefined;
+
+/** True if a new leader must keep clients from writing. */
+export const isReadOnlyBySiteRole = (context: SiteContext, rows: readonly WriterHistoryRow[]): boolean =>
+  isNewReplicaCluster(context, rows) || deriveSitePhase(rows, context.clusterIds, context).is !== "writes";

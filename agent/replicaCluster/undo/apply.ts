@@ -1,0 +1,104 @@
+/**
+ * Rolls back row changes in one transaction, newest first. mysqld applies the inverted row events as a
+ * replica would.
+ */
+import { open } from "node:fs/promises";
+import { parseBinlogEventHeader, EVENT_HEADER_BYTES, BINLOG_MAGIC } from "../../../api/mysql/binlog";
+import type { BinlogKeyLookup } from "../../binlog/encrypted";
+import { openBinlogReader, type BinlogFileReader } from "../../binlog/scan";
+import type { MysqlSession } from "../../mysqld/connections/session";
+import type { RowChangeEvent } from "./rollbackPlan";
+import { invertRowEvent } from "./invertRowEvent";
+
+/** The amount of binary log per round trip. */
+const BATCH = { bytes: 256 * 1024, events: 200 };
+/** Applies to each batch. It is long because a table without a key must be scanned. */
+const BATCH_TIMEOUT_MS = 600_000;
+
+/**
+ * A session reconnects automatically and would then autocommit each statement. The check fails on any other
+ * connection.
+ */
+const CONNECTION_GUARD = { mark: "PREPARE same_connection FROM 'DO 0'", check: "EXECUTE same_connection" };
+
+/** After a format description event, mysqld expects the GTID to come from the binary log. */
+const RESET_GTID_NEXT_SQL = "SET SESSION gtid_next='AUTOMATIC'";
+
+/**
+ * Must be the last statement of its batch, because after row events mysqld fails to signal that more results
+ * follow.
+ */
+const buildBinlogStatement = (...events: readonly Buffer[]): string =>
+  `BINLOG '${Buffer.concat(events).toString("base64")}'`;
+
+/**
+ * `first` is a statement to commit in the same transaction.
+ * @throws RollbackImpossibleError or the server's error, in which case nothing is committed.
+ */
+export async function rollBackRowChanges(
+  session: MysqlSession,
+  changes: readonly RowChangeEvent[],
+  { first, keys }: { readonly first: string; readonly keys: BinlogKeyLookup | undefined },
+): Promise<void> {
+  try {
+    const [oldest] = changes;
+    if (oldest)
+      await session.query(await withBinlog(oldest.file, keys, readFormatDescription), BATCH_TIMEOUT_MS);
+    await session.batch([RESET_GTID_NEXT_SQL, CONNECTION_GUARD.mark, "BEGIN", first], BATCH_TIMEOUT_MS);
+    for (const batch of batchInReverse(changes)) {
+      const statement = await withBinlog(batch[0].file, keys, (log) => buildInverseStatement(log, batch));
+      await session.batch([CONNECTION_GUARD.check, statement], BATCH_TIMEOUT_MS);
+    }
+    await session.batch([CONNECTION_GUARD.check, "COMMIT"], BATCH_TIMEOUT_MS);
+  } finally {
+    // Closing the connection rolls back uncommitted work and clears the session state that BINLOG has set.
+    session.abort(new Error("the rollback has ended"));
+  }
+}
+
+type Batch = [RowChangeEvent, ...RowChangeEvent[]];
+
+/** Yields the changes newest first, in batches that lie close together in one file. */
+function* batchInReverse(changes: readonly RowChangeEvent[]): Generator<Batch> {
+  let batch: Batch | undefined;
+  for (const change of [...changes].reverse()) {
+    const isNear = batch?.[0].file === change.file && batch[0].to - change.from <= BATCH.bytes;
+    if (batch && isNear && batch.length < BATCH.events) {
+      batch.push(change);
+      continue;
+    }
+    if (batch) yield batch;
+    batch = [change];
+  }
+  if (batch) yield batch;
+}
+
+async function buildInverseStatement(log: BinlogFileReader, batch: Batch): Promise<string> {
+  const { from: start } = batch.at(-1) ?? batch[0];
+  const bytes = await log.read(start - log.base, batch[0].to - start);
+  return buildBinlogStatement(
+    ...batch.flatMap(({ from, to, map }) => [
+      map,
+      invertRowEvent(bytes.subarray(from - start, to - start), map),
+    ]),
+  );
+}
+
+/** mysqld needs a format description before any other event. */
+async function readFormatDescription(log: BinlogFileReader): Promise<string> {
+  const { length } = parseBinlogEventHeader(await log.read(BINLOG_MAGIC.length, EVENT_HEADER_BYTES));
+  return buildBinlogStatement(await log.read(BINLOG_MAGIC.length, length));
+}
+
+async function withBinlog<T>(
+  file: string,
+  keys: BinlogKeyLookup | undefined,
+  work: (log: BinlogFileReader) => Promise<T>,
+): Promise<T> {
+  const handle = await open(file, "r");
+  try {
+    return await work(await openBinlogReader(handle, file, keys));
+  } finally {
+    await handle.close();
+  }
+}

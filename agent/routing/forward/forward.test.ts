@@ -1,0 +1,174 @@
+/** Uses real sockets. Like two pods, the old and the new primary share a port number on two addresses. */
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import { afterEach, expect, vi } from "vitest";
+import { testOnLinux } from "../../../test/kit/platform";
+import { silentLog } from "../../runtime/log";
+import { forwardClientsToNewPrimary, type ClientForwardingOptions } from "./forward";
+
+const test = testOnLinux("other systems do not configure the addresses 127.83.0.x");
+
+const FORMER = "127.83.0.1";
+const NEXT = "127.83.0.2";
+const WAIT_OPTIONS = { timeout: 10_000, interval: 5 };
+
+const cleanups: (() => void)[] = [];
+const receivedStatements: string[] = [];
+afterEach(() => {
+  cleanups.splice(0).forEach((end) => end());
+  receivedStatements.length = 0;
+});
+
+/** Starts a server that sends a greeting, as mysqld does, and delays its response to `slow`. */
+async function serve(host: string, port: number, name: string): Promise<Server> {
+  const server = createServer((socket) => {
+    socket.on("error", () => undefined);
+    socket.write(`${name};`);
+    socket.on("data", (chunk) => {
+      const statement = String(chunk);
+      receivedStatements.push(statement);
+      setTimeout(() => socket.write(`${name} did ${statement};`), statement === "slow" ? 200 : 0);
+    });
+  });
+  cleanups.push(() => server.close());
+  server.listen(port, host);
+  await once(server, "listening");
+  return server;
+}
+
+interface Client {
+  readonly socket: Socket;
+  /** Returns everything that the client has received. */
+  heard(): string;
+  readonly closed: Promise<unknown>;
+}
+
+function connectClient(host: string, port: number, from?: string): Client {
+  let heard = "";
+  const socket = connect({ host, port, localAddress: from });
+  socket.on("data", (chunk) => (heard += String(chunk))).on("error", () => undefined);
+  cleanups.push(() => socket.destroy());
+  return { socket, heard: () => heard, closed: new Promise((resolve) => socket.once("close", resolve)) };
+}
+
+/** Retries until the port has a listener. */
+async function connectWithRetry(port: number): Promise<Client> {
+  return vi.waitFor(async () => {
+    const client = connectClient(FORMER, port);
+    await once(client.socket, "connect");
+    return client;
+  }, WAIT_OPTIONS);
+}
+
+interface Fixture {
+  readonly port: number;
+  readonly former: Server;
+  forward(options?: Partial<ClientForwardingOptions>): Promise<number>;
+}
+
+async function createFixture(): Promise<Fixture> {
+  const former = await serve(FORMER, 0, "former");
+  const { port } = former.address() as AddressInfo;
+  await serve(NEXT, port, "next");
+  const options: ClientForwardingOptions = {
+    host: FORMER,
+    port,
+    self: FORMER,
+    readPrimaryAddresses: () => Promise.resolve([NEXT]),
+    isWritablePrimary: () => Promise.resolve(true),
+    members: [],
+    lateMs: 400,
+    successorMs: 10_000,
+    log: silentLog,
+  };
+  return { port, former, forward: (other) => forwardClientsToNewPrimary({ ...options, ...other }) };
+}
+
+test("forwards new clients to the new primary as soon as mysqld releases its port", async () => {
+  const { port, former, forward } = await createFixture();
+  const forwarded = forward();
+  const early = connectClient(FORMER, port);
+  await vi.waitFor(() => expect(early.heard()).toBe("former;"), WAIT_OPTIONS);
+  early.socket.destroy();
+  former.close();
+  const client = await connectWithRetry(port);
+  client.socket.write("insert");
+  await vi.waitFor(() => expect(client.heard()).toBe("next;next did insert;"), WAIT_OPTIONS);
+  await client.closed;
+  expect(await forwarded).toBe(1);
+});
+
+test("briefly holds clients that connect before the new primary is known and writable", async () => {
+  const { port, former, forward } = await createFixture();
+  former.close();
+  let leadsTo = [FORMER];
+  let looks = 0;
+  let isOpen = false;
+  const forwarded = forward({
+    isWritablePrimary: () => Promise.resolve(isOpen),
+    readPrimaryAddresses: () => {
+      looks += 1;
+      return looks === 1
+        ? Promise.reject(new Error("the API server is unavailable"))
+        : Promise.resolve(leadsTo);
+    },
+  });
+  const early = await connectWithRetry(port);
+  await early.closed;
+  expect(early.heard()).toBe("");
+  leadsTo = [NEXT];
+  await vi.waitFor(async () => {
+    const greeted = await connectWithRetry(port);
+    greeted.socket.write("too early");
+    await greeted.closed;
+    expect(greeted.heard()).toBe("next;");
+  }, WAIT_OPTIONS);
+  expect(receivedStatements).toEqual([]);
+  isOpen = true;
+  await vi.waitFor(async () => {
+    const client = await connectWithRetry(port);
+    await Promise.race([client.closed, once(client.socket, "data")]);
+    expect(client.heard()).toBe("next;");
+  }, WAIT_OPTIONS);
+  await forwarded;
+});
+
+test("delivers the response to every forwarded statement before closing", async () => {
+  const { port, former, forward } = await createFixture();
+  former.close();
+  const forwarded = forward({ lateMs: 1_000 });
+  const client = await connectWithRetry(port);
+  const answers = (): number => client.heard().split("did slow;").length - 1;
+  while (!client.socket.destroyed) {
+    const before = answers();
+    client.socket.write("slow");
+    await Promise.race([client.closed, vi.waitFor(() => expect(answers()).toBe(before + 1), WAIT_OPTIONS)]);
+  }
+  await forwarded;
+  expect(answers()).toBeGreaterThan(0);
+  expect(receivedStatements).toHaveLength(answers());
+});
+
+test("never forwards a member, which would replicate from an unexpected source", async () => {
+  const { port, former, forward } = await createFixture();
+  former.close();
+  const member = "127.83.0.3";
+  const forwarded = forward({ members: [member] });
+  await connectWithRetry(port);
+  const replica = connectClient(FORMER, port, member);
+  await replica.closed;
+  expect(replica.heard()).toBe("");
+  expect(await forwarded).toBe(1);
+});
+
+test("stops forwarding in time if there is no new primary or mysqld keeps its port", async () => {
+  const { port, former, forward } = await createFixture();
+  const none = { readPrimaryAddresses: () => Promise.resolve([FORMER]), successorMs: 100 };
+  expect(await forward({ lateMs: 50 })).toBe(0);
+  former.close();
+  const forwarded = forward(none);
+  const client = await connectWithRetry(port);
+  await client.closed;
+  expect(client.heard()).toBe("");
+  expect(await forwarded).toBe(0);
+});

@@ -1,0 +1,167 @@
+/**
+ * Builds and parses the EndpointSlices of `<cluster>-primary` and `<cluster>-replicas` (discovery.k8s.io/v1).
+ */
+import { isIPv6 } from "node:net";
+import { MYSQL_PORT } from "../../../api/wire/agent";
+import type { PublishEndpointsRequest, PublishedEndpoint } from "../../../api/wire/publish";
+import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { API_VERSION, resourceNames } from "../../../api/kinds/names";
+import { describeNameConflict } from "../../../api/kinds/nameConflict";
+import type { PublishedServiceName, StoredEndpointSlice } from "./conditionalWrite";
+import { parseSliceKey } from "./dualStack";
+
+const MANAGED_BY = "endpointslice.kubernetes.io/managed-by";
+/**
+ * Must differ from the name of Kubernetes' own controller, which deletes unexpected slices that carry its
+ * name.
+ */
+const MANAGER = "porpoise-agent";
+
+export interface SliceOwnerReference {
+  readonly kind: string;
+  readonly name: string;
+  readonly uid?: string;
+}
+
+export interface EndpointSliceContext {
+  readonly cluster: string;
+  readonly namespace: string;
+  /** UID of the MySQLCluster that owns the slice, or undefined if it has not been read yet. */
+  readonly clusterUid?: string;
+  /** Owners of the slice that is being replaced. */
+  readonly owners?: readonly SliceOwnerReference[];
+  /**
+   * The address of the writing pod. It determines the IP family of a slice without endpoints, which cannot be
+   * changed later.
+   */
+  readonly podIp: string;
+}
+
+/** A slice is named after its Service. The slice for the second IP family has a derived name. */
+export function getEndpointSliceName(cluster: string, service: PublishedServiceName): string {
+  const { of, isSecond } = parseSliceKey(service);
+  return isSecond ? resourceNames.secondSlice(getServiceName(cluster, of)) : getServiceName(cluster, of);
+}
+
+function getServiceName(cluster: string, service: PublishedServiceName): string {
+  if (service === "primary") return resourceNames.primarySlice(cluster);
+  return service === "replicas"
+    ? resourceNames.replicasSlice(cluster)
+    : resourceNames.poolService(cluster, service);
+}
+
+/** `version` is the resourceVersion to replace, or undefined for a new slice. */
+export function buildEndpointSlice(
+  request: PublishEndpointsRequest,
+  context: EndpointSliceContext,
+  version: string | undefined,
+): object {
+  const { cluster, namespace, podIp } = context;
+  const name = getEndpointSliceName(cluster, request.service);
+  const { of, isSecond } = parseSliceKey(request.service);
+  const { endpoints, draining = [] } = request;
+  const [first] = [...endpoints, ...draining];
+  const isOfIPv6 = first === undefined ? isIPv6(podIp) !== isSecond : isIPv6(first.ip);
+  return {
+    apiVersion: "discovery.k8s.io/v1",
+    kind: "EndpointSlice",
+    metadata: {
+      name,
+      namespace,
+      resourceVersion: version,
+      labels: {
+        "kubernetes.io/service-name": getServiceName(cluster, of),
+        [MANAGED_BY]: MANAGER,
+        [LABEL.cluster]: cluster,
+      },
+      annotations: { [ANNOTATION.term]: String(request.term), [ANNOTATION.clusterId]: request.clusterId },
+      ownerReferences: buildOwnerReferences(context),
+    },
+    addressType: isOfIPv6 ? "IPv6" : "IPv4",
+    // The name must be that of the Service's port, or kube-proxy finds no endpoint for it.
+    ports: [{ name: "mysql", port: MYSQL_PORT, protocol: "TCP" }],
+    endpoints: [
+      ...endpoints.map((endpoint) => buildEndpoint(endpoint, namespace, true)),
+      ...draining.map((endpoint) => buildEndpoint(endpoint, namespace, false)),
+    ],
+  };
+}
+
+interface Metadata {
+  readonly name?: string;
+  readonly resourceVersion?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly ownerReferences?: readonly SliceOwnerReference[];
+}
+
+interface Endpoint {
+  readonly addresses?: readonly string[];
+  readonly conditions?: { readonly ready?: boolean };
+  readonly nodeName?: string;
+}
+
+export function getSliceOwners(object: unknown): readonly SliceOwnerReference[] {
+  return (object as { metadata?: Metadata }).metadata?.ownerReferences ?? [];
+}
+
+/** Extracts the fields that the conditional write needs. */
+export function parseEndpointSlice(object: unknown, cluster: string): StoredEndpointSlice {
+  const { metadata, endpoints } = object as { metadata?: Metadata; endpoints?: Endpoint[] | null };
+  const listIps = (matches: (endpoint: Endpoint) => boolean): string[] =>
+    (endpoints ?? []).filter(matches).flatMap(({ addresses }) => addresses ?? []);
+  const term = Number(metadata?.annotations?.[ANNOTATION.term] ?? 0);
+  return {
+    term: Number.isSafeInteger(term) ? term : 0,
+    clusterId: metadata?.annotations?.[ANNOTATION.clusterId],
+    version: metadata?.resourceVersion ?? "",
+    ips: listIps(({ conditions }) => conditions?.ready !== false),
+    drainingIps: listIps(({ conditions }) => conditions?.ready === false),
+    ipsWithoutNode: listIps(({ nodeName }) => nodeName === undefined),
+    foreign: describeOwnershipConflict(metadata ?? {}, cluster),
+  };
+}
+
+/**
+ * Applies the controller's rule (docs/deletion.md, Object ownership): a slice belongs to the cluster if it
+ * has the cluster's label, as every slice written by an agent does. Without the label, any other marker that
+ * only Porpoise writes is enough, so that a removed label cannot block a failover.
+ */
+function describeOwnershipConflict(metadata: Metadata, cluster: string): string | undefined {
+  const { name = "", labels = {} } = metadata;
+  const owner = labels[LABEL.cluster];
+  if (owner === cluster || (owner === undefined && hasOwnershipMarker(metadata, cluster))) return undefined;
+  return describeNameConflict(`EndpointSlice ${name}`, owner, cluster);
+}
+
+const hasOwnershipMarker = (
+  { labels, annotations, ownerReferences = [] }: Metadata,
+  cluster: string,
+): boolean =>
+  labels?.[MANAGED_BY] === MANAGER ||
+  annotations?.[ANNOTATION.term] !== undefined ||
+  ownerReferences.some(({ kind, name }) => kind === "MySQLCluster" && name === cluster);
+
+/** A draining endpoint must not be `serving`, or kube-proxy would use it whenever none is ready. */
+function buildEndpoint({ pod, ip, node }: PublishedEndpoint, namespace: string, ready: boolean): object {
+  return {
+    addresses: [ip],
+    conditions: { ready, serving: ready, terminating: !ready },
+    nodeName: node,
+    targetRef: { kind: "Pod", name: pod, namespace },
+  };
+}
+
+/**
+ * Leaves the stored owners unchanged if they include this cluster, because some API servers require
+ * additional permissions to change owners.
+ */
+function buildOwnerReferences({
+  cluster: name,
+  clusterUid: uid,
+  owners = [],
+}: EndpointSliceContext): readonly object[] | undefined {
+  if (uid === undefined || owners.some((owner) => owner.uid === uid))
+    return owners.length === 0 ? undefined : owners;
+  return [{ apiVersion: API_VERSION, kind: "MySQLCluster", name, uid }];
+}

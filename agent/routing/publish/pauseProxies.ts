@@ -1,0 +1,82 @@
+/**
+ * Tracks the proxies that can pause their clients while there is no writable primary. They are notified
+ * before a switchover, and mysqld stops accepting writes only once they have paused, so their clients see no
+ * errors. A proxy confirms that it has applied a route by sending the route's tag with its next poll.
+ */
+import type { AgentRoute } from "../../../api/wire/route";
+import { ROUTE_LONG_POLL_MS } from "../../../api/wire/route";
+
+/** A proxy that has not polled for this long is forgotten. */
+const PROXY_EXPIRY_MS = 2 * ROUTE_LONG_POLL_MS;
+/** Bounds memory, because the endpoint is unauthenticated. */
+const MAX_PROXIES = 100;
+
+interface ProxyState {
+  /** Time of the last poll, in monotonic milliseconds. */
+  readonly askedAt: number;
+  /** The last route sent to the proxy. */
+  readonly told?: Pick<AgentRoute, "tag" | "leads" | "plansSwitchover">;
+  /** True if the proxy may still be sending writes to this member. */
+  readonly isOpen: boolean;
+  /** True if the proxy knows of the planned switchover and needs no more time. */
+  readonly isPrepared: boolean;
+}
+
+export class ProxyPauseTracker {
+  private readonly proxies = new Map<string, ProxyState>();
+  private readonly waiting = new Set<() => void>();
+
+  /** `now` returns monotonic milliseconds. */
+  constructor(private readonly now: () => number) {}
+
+  recordPoll(name: string, after: string | undefined, isPreparing = false): void {
+    this.removeExpired();
+    if (!this.proxies.has(name) && this.proxies.size >= MAX_PROXIES) return;
+    const { told, isOpen = true } = this.proxies.get(name) ?? {};
+    const hasApplied = told !== undefined && told.tag === after;
+    this.proxies.set(name, {
+      askedAt: this.now(),
+      isOpen: hasApplied ? told.leads : isOpen,
+      isPrepared: hasApplied && told.plansSwitchover === true && !isPreparing,
+      ...(told && { told }),
+    });
+    for (const check of this.waiting) check();
+  }
+
+  recordResponse(name: string, { tag, leads, plansSwitchover }: AgentRoute): void {
+    const proxy = this.proxies.get(name);
+    if (proxy) this.proxies.set(name, { ...proxy, told: { tag, leads, plansSwitchover } });
+  }
+
+  arePrepared(): boolean {
+    this.removeExpired();
+    return [...this.proxies.values()].every(({ isPrepared }) => isPrepared);
+  }
+
+  private removeExpired(): void {
+    for (const [name, { askedAt }] of this.proxies)
+      if (askedAt < this.now() - PROXY_EXPIRY_MS) this.proxies.delete(name);
+  }
+
+  /**
+   * Waits up to `limitMs` for all proxies to pause their clients. Returns false if there are no such proxies.
+   */
+  async waitUntilPaused(limitMs: number): Promise<boolean> {
+    this.removeExpired();
+    if (this.proxies.size === 0) return false;
+    await new Promise<void>((resolve) => {
+      const end = (): void => {
+        clearTimeout(timer);
+        this.waiting.delete(check);
+        resolve();
+      };
+      const check = (): void => {
+        if ([...this.proxies.values()].every(({ isOpen }) => !isOpen)) end();
+      };
+      const timer = setTimeout(end, limitMs);
+      this.waiting.add(check);
+      check();
+    });
+    return true;
+  }
+}

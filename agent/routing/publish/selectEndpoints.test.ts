@@ -1,0 +1,189 @@
+import { describe, expect, test } from "vitest";
+import type { ClusterIntent, DesiredMember } from "../../../api/wire/intent";
+import { sampleLeaderState, samplePeerState as samplePeer } from "../../../test/samples/raft";
+import type { PeerProgress } from "../../raft/core/types";
+import { listRaftReaders } from "../../raft/loop/readers";
+import type { ReadEndpointCandidate } from "../../topology/member";
+import {
+  selectDrainingEndpoints,
+  selectPoolEndpoints,
+  selectPrimaryEndpoints,
+  selectReplicaEndpoints,
+  type ReplicaEndpointsInput,
+} from "./selectEndpoints";
+import { buildEndpointSlice } from "./endpointSlice";
+
+const TERM = 3;
+const peer = (id: string, change: Partial<PeerProgress["health"]> = {}, answeredAt = 1000): PeerProgress =>
+  samplePeer(id, {
+    answeredAt,
+    receiving: TERM,
+    health: { serving: true, lagMs: 0, address: "10.0.0.9", ...change },
+  });
+
+const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
+const buildReaders = (peers: readonly PeerProgress[], term = TERM): readonly ReadEndpointCandidate[] =>
+  listRaftReaders(
+    sampleLeaderState(
+      { peers: Object.fromEntries(peers.map((one) => [one.id, one])) },
+      { durable: { term } },
+    ),
+    1000,
+  );
+
+describe("the replicas Service", () => {
+  type Case = Partial<ReplicaEndpointsInput> & { name: string; peers: PeerProgress[]; serve: string[] };
+  const cases: Case[] = [
+    {
+      name: "excludes an instance that is being removed",
+      peers: [peer("shop-1.b"), peer("shop-2.c")],
+      wanted: ["shop-0", "shop-1"],
+      serve: ["shop-1"],
+    },
+    {
+      name: "includes all healthy replicas",
+      peers: [peer("shop-2.c"), peer("shop-1.b")],
+      serve: ["shop-1", "shop-2"],
+    },
+    {
+      name: "excludes a replica above the lag limit",
+      peers: [peer("shop-1.b", { lagMs: 10_001 }), peer("shop-2.c", { lagMs: 10_000 })],
+      serve: ["shop-2"],
+    },
+    {
+      name: "excludes a replica with unknown lag",
+      peers: [peer("shop-1.b", { lagMs: Infinity })],
+      usePrimary: "never",
+      serve: [],
+    },
+    {
+      name: "excludes a replica that is not serving (I9)",
+      peers: [peer("shop-1.b", { serving: false })],
+      usePrimary: "never",
+      serve: [],
+    },
+    {
+      name: "excludes an unresponsive replica",
+      peers: [peer("shop-1.b", {}, -1500)],
+      usePrimary: "never",
+      serve: [],
+    },
+    {
+      name: "excludes a replica without an address",
+      peers: [peer("shop-1.b", { address: "" })],
+      usePrimary: "never",
+      serve: [],
+    },
+    {
+      name: "does not fall back to the primary while a replica is serving",
+      peers: [peer("shop-1.b")],
+      usePrimary: "fallback",
+      serve: ["shop-1"],
+    },
+    {
+      name: "falls back to the primary if no replica is serving",
+      peers: [],
+      usePrimary: "fallback",
+      serve: ["shop-0"],
+    },
+    {
+      name: "includes the primary with usePrimary: always",
+      peers: [peer("shop-1.b")],
+      usePrimary: "always",
+      serve: ["shop-0", "shop-1"],
+    },
+  ];
+  test.each(cases)("$name", ({ peers, usePrimary = "fallback", wanted, serve }) => {
+    const input = { readers: buildReaders(peers), self, maxLagMs: 10_000, usePrimary };
+    expect(selectReplicaEndpoints({ ...input, wanted }).map(({ instance }) => instance)).toEqual(serve);
+  });
+});
+
+describe("a read replica pool's Service", () => {
+  const cases: {
+    name: string;
+    members: DesiredMember[];
+    peers: PeerProgress[];
+    serve: Record<string, string[]>;
+  }[] = [
+    {
+      name: "includes only the pool's own healthy members",
+      members: [
+        { name: "shop-0", role: "voter" },
+        { name: "shop-eu-0", role: "learner", pool: "eu" },
+        { name: "shop-us-0", role: "learner", pool: "us" },
+      ],
+      peers: [peer("shop-1.b"), peer("shop-eu-0.x"), peer("shop-us-0.y", { lagMs: 10_001 })],
+      serve: { eu: ["shop-eu-0"], us: [] },
+    },
+    {
+      name: "includes a delayed replica as long as it replicates from this leader",
+      members: [{ name: "shop-old-0", role: "learner", pool: "old", delayMs: 3_600_000 }],
+      peers: [peer("shop-old-0.x", { serving: false, lagMs: 3_600_000 })],
+      serve: { old: ["shop-old-0"] },
+    },
+    {
+      name: "excludes an unresponsive member",
+      members: [{ name: "shop-eu-0", role: "learner", pool: "eu" }],
+      peers: [peer("shop-eu-0.x", {}, -1500)],
+      serve: { eu: [] },
+    },
+  ];
+  test.each(cases)("$name", ({ members, peers, serve }) => {
+    const poolsIn = (term: number) =>
+      selectPoolEndpoints({ readers: buildReaders(peers, term), members, maxLagMs: 10_000 });
+    const named = [...poolsIn(TERM)].map(([pool, list]) => [pool, list.map((one) => one.instance)]);
+    expect(Object.fromEntries(named)).toEqual(serve);
+    const elsewhere = poolsIn(TERM + 1);
+    if (members.some(({ delayMs }) => delayMs)) expect([...elsewhere.values()].flat()).toEqual([]);
+  });
+});
+
+const replica = { instance: "shop-1", pod: "shop-1-0", ip: "10.0.0.2", node: "node-b" };
+test.each([
+  { name: "has left the ready endpoints", drains: true },
+  { name: "is still ready", ready: [replica], drains: false },
+  { name: "was never an endpoint", previous: [], drains: false },
+  { name: "no longer responds", responding: [], drains: false },
+  { name: "has a new address", responding: [{ ...replica, ip: "10.0.0.7" }], drains: false },
+  { name: "lost its address to a ready member", ready: [{ ...replica, instance: "shop-2" }], drains: false },
+  { name: "runs an earlier release", responding: [{ ...replica, node: undefined }], drains: false },
+])(
+  "a replica that $name is a draining endpoint: $drains",
+  ({ previous = [replica], ready = [], responding = [replica], drains }) => {
+    expect(selectDrainingEndpoints(previous, ready, responding)).toEqual(drains ? [replica] : []);
+  },
+);
+
+test("a pool's slice has the name of its Service", () => {
+  const request = { service: "reports", term: TERM, leader: "shop-0.a", endpoints: [] };
+  const place = { cluster: "shop", namespace: "retail", podIp: "10.0.0.1" };
+  const slice = buildEndpointSlice(request, place, undefined);
+  expect(slice).toMatchObject({
+    metadata: { name: "shop-reports", labels: { "kubernetes.io/service-name": "shop-reports" } },
+  });
+});
+
+test.each([
+  [undefined, ["shop-0"]],
+  ["one", ["shop-0"]],
+  ["all", ["shop-0", "shop-1"]],
+])(
+  "with writers: %s, the primary Service excludes lagging, read-only and removed members",
+  (writers, expected) => {
+    const reader = { serving: true, follows: true, writes: true, lagMs: 0, ip: "10.0.0.9", node: "node-b" };
+    const readers = [{}, { lagMs: 2_000 }, { writes: false }, {}].map((more, at) => ({
+      ...reader,
+      instance: `shop-${at + 1}`,
+      ...more,
+    }));
+    const members = [0, 1, 2, 3].map((at) => ({ name: `shop-${at}` }));
+    const found = selectPrimaryEndpoints(
+      self,
+      { writers, members, maxLagMs: 1_000 } as ClusterIntent,
+      () => readers,
+    );
+    expect(found.map(({ instance }) => instance)).toEqual(expected);
+    expect(found.at(-1)?.node).toBe(writers === "all" ? "node-b" : undefined);
+  },
+);

@@ -1,0 +1,96 @@
+/** Selects the members behind each Service, from the health that they report to the leader. */
+import type { ClusterIntent, DesiredMember } from "../../../api/wire/intent";
+import type { PublishedEndpoint } from "../../../api/wire/publish";
+import { resourceNames } from "../../../api/kinds/names";
+import type { ReadEndpointCandidate } from "../../topology/member";
+
+export interface ReplicaEndpointsInput {
+  /** The members that have responded recently. */
+  readonly readers: readonly ReadEndpointCandidate[];
+  /** The leader's own endpoint. */
+  readonly self: PublishedEndpoint;
+  readonly maxLagMs: number;
+  readonly usePrimary: ClusterIntent["usePrimary"];
+  /** The desired instances, by default all. Others leave the Service before they are stopped. */
+  readonly wanted?: readonly string[];
+}
+
+/** Returns the endpoints of `<cluster>-replicas`, sorted by instance. */
+export function selectReplicaEndpoints(input: ReplicaEndpointsInput): readonly PublishedEndpoint[] {
+  const { readers, self, usePrimary, wanted, maxLagMs } = input;
+  const serving = readers
+    .filter(({ instance }) => wanted === undefined || wanted.includes(instance))
+    .filter((reader) => reader.serving && reader.ip !== "" && reader.lagMs <= maxLagMs)
+    .map(toEndpoint);
+  const withPrimary = usePrimary === "always" || (usePrimary === "fallback" && serving.length === 0);
+  const all = withPrimary ? [...serving, self] : serving;
+  return [...all].sort((a, b) => (a.instance < b.instance ? -1 : 1));
+}
+
+/**
+ * Returns the endpoints of `<cluster>-primary`: the leader and, with `group.writers: all`, the other writers.
+ */
+export function selectPrimaryEndpoints(
+  self: PublishedEndpoint,
+  intent: ClusterIntent | undefined,
+  readers: () => readonly ReadEndpointCandidate[],
+): readonly PublishedEndpoint[] {
+  if (intent?.writers !== "all") return [self];
+  const { members, maxLagMs } = intent;
+  const wanted = members.map(({ name }) => name);
+  const writing = readers().filter(({ writes }) => writes === true);
+  return selectReplicaEndpoints({ readers: writing, self, usePrimary: "always", wanted, maxLagMs });
+}
+
+export interface PoolEndpointsInput extends Pick<ReplicaEndpointsInput, "readers" | "maxLagMs"> {
+  readonly members: readonly DesiredMember[];
+}
+
+/**
+ * Returns the endpoints of each read replica pool by pool name, with an empty list if no member is serving. A
+ * delayed replica lags on purpose, so it only has to replicate from this leader.
+ */
+export function selectPoolEndpoints({
+  readers,
+  maxLagMs,
+  members,
+}: PoolEndpointsInput): ReadonlyMap<string, readonly PublishedEndpoint[]> {
+  const pools = new Map<string, PublishedEndpoint[]>();
+  for (const { name, pool, delayMs = 0 } of members) {
+    if (pool === undefined) continue;
+    const serving = readers.filter(
+      (reader) =>
+        reader.instance === name &&
+        reader.ip !== "" &&
+        (delayMs > 0 ? reader.follows : reader.serving && reader.lagMs <= maxLagMs),
+    );
+    pools.set(pool, [...(pools.get(pool) ?? []), ...serving.map(toEndpoint)]);
+  }
+  return pools;
+}
+
+/**
+ * Returns the `previous` endpoints of a read Service that are no longer `ready`, but whose members still respond
+ * from the same address. Cilium resets the connections of an endpoint that leaves its slice.
+ *
+ * A member that reports no node runs an earlier release, which takes every address in a slice for a ready one.
+ * It leaves the slice, because it waits for that before it drains.
+ */
+export function selectDrainingEndpoints(
+  previous: readonly PublishedEndpoint[],
+  ready: readonly PublishedEndpoint[],
+  responding: readonly Pick<PublishedEndpoint, "instance" | "ip" | "node">[],
+): readonly PublishedEndpoint[] {
+  return previous.filter(
+    ({ instance, ip }) =>
+      !ready.some((endpoint) => endpoint.ip === ip) &&
+      responding.some(
+        (member) => member.instance === instance && member.ip === ip && member.node !== undefined,
+      ),
+  );
+}
+
+/** A Service with a `Local` traffic policy ignores endpoints without a node. */
+function toEndpoint({ instance, ip, node }: ReadEndpointCandidate): PublishedEndpoint {
+  return { instance, pod: resourceNames.pod(instance), ip, node };
+}

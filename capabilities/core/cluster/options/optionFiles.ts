@@ -1,0 +1,282 @@
+/**
+ * Reads the user's option files from `spec.configFrom`. They bypass admission and can change or disappear at
+ * any time, so each line is validated by the rules for `spec.config`. An invalid line is ignored and
+ * reported, and a missing file changes nothing.
+ */
+import { INSTANCES_GROUP } from "../../../../api/kinds/members";
+import { LABEL } from "../../../../api/kinds/labels";
+import type { MySQLCluster, MysqlOptionValue } from "../../../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../../../api/kinds/names";
+import type { ValidationProblem } from "../../../../api/kinds/problem";
+import { belongsToCharset } from "../../../../api/mysql/characterSets";
+import { decodeTextFile } from "../../../../api/mysql/fileText";
+import { INIT_ONLY_OPTIONS, normaliseInitOnlyValue } from "../../../../api/mysql/fixedOptions";
+import { parseOptionFile, type OptionFileEntry } from "../../../../api/mysql/optionFile";
+import { findOptionEntry, toBareOptionName } from "../../../../api/mysql/options";
+import { describeOptionPathProblem } from "../../../../api/plan/pathOptions";
+import { isRedundantOption } from "../../../../api/mysql/redundantOptions";
+import { getMysqlSeriesName } from "../../../../api/mysql/versions";
+import type { KubeObject, Secret, StatefulSet } from "../../../../lib/kube/objects";
+import type { KubeClient } from "../../../../lib/kube/port";
+import type { DefaultedCluster, OptionFileReport } from "../cluster";
+import { CACHED_FILE_OPTIONS_KEY } from "./configFiles";
+import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "./startupOptions";
+
+type OptionValues = Readonly<Record<string, MysqlOptionValue>>;
+type OptionFileSource = NonNullable<DefaultedCluster["spec"]["configFrom"]>[number];
+
+/** Both properties are absent if the spec names no file. */
+export type LoadedFileOptions = { readonly options?: OptionValues; readonly told?: OptionFileReport };
+
+export interface OptionFileDependencies {
+  readonly kube: Pick<KubeClient, "get" | "list">;
+  readonly rules: (cluster: MySQLCluster) => readonly ValidationProblem[];
+}
+
+interface OptionFileText {
+  /** For example "ConfigMap tuning, my.cnf". */
+  readonly title: string;
+  readonly text: string;
+}
+
+export const withFileOptions = (
+  cluster: DefaultedCluster,
+  { options, told }: LoadedFileOptions,
+): DefaultedCluster =>
+  options === undefined
+    ? cluster
+    : { ...cluster, spec: { ...cluster.spec, fileOptions: options }, ...(told && { files: told }) };
+
+/**
+ * If a file is missing, an existing cluster keeps the options that were last read. A new cluster waits,
+ * because some options cannot be changed once the data directory is initialised.
+ */
+export async function readOptionFiles(
+  ports: OptionFileDependencies,
+  cluster: DefaultedCluster,
+): Promise<LoadedFileOptions | { readonly error: string }> {
+  const { configFrom = [] } = cluster.spec;
+  if (configFrom.length === 0) return {};
+  const found = await Promise.all(configFrom.map((source) => readSourceFiles(ports.kube, cluster, source)));
+  const missing = found.flatMap((one) => ("missing" in one ? [one.missing] : []));
+  const { name, namespace } = cluster.metadata;
+  const before = await readStartupOptions(ports.kube, cluster);
+  if (missing.length > 0) {
+    const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: resourceNames.configMap(name) };
+    const own = await ports.kube.get<ConfigMap>(ref);
+    if (!own)
+      return {
+        error: `spec.configFrom: ${missing.join("; ")}. The cluster will be created once you add it.`,
+      };
+    // An immutable option may just have moved from `spec.config` to the missing file.
+    const immutable = Object.entries(before ?? {}).filter(
+      ([key]) => toBareOptionName(key) in INIT_ONLY_OPTIONS,
+    );
+    const options = {
+      ...Object.fromEntries(immutable),
+      ...parseOptionsJson(own.data?.[CACHED_FILE_OPTIONS_KEY]),
+    };
+    const remedy =
+      "the options that were last read remain in effect. Add it, or remove it from spec.configFrom.";
+    return { options, told: { left: [`${missing.join("; ")}: ${remedy}`], others: [] } };
+  }
+  return validateOptionFiles(ports.rules, {
+    cluster,
+    before,
+    texts: found.flatMap((one) => ("texts" in one ? one.texts : [])),
+  });
+}
+
+interface ConfigMap extends KubeObject {
+  readonly data?: Readonly<Record<string, string>>;
+  /** Base64 values that are not valid UTF-8. */
+  readonly binaryData?: Readonly<Record<string, string>>;
+}
+
+async function readSourceFiles(
+  kube: Pick<KubeClient, "get">,
+  { metadata: { namespace } }: DefaultedCluster,
+  { configMap, secret = "", key }: OptionFileSource,
+): Promise<{ readonly texts: readonly OptionFileText[] } | { readonly missing: string }> {
+  const [kind, name] = configMap === undefined ? ["Secret", secret] : ["ConfigMap", configMap];
+  const found = await kube.get<ConfigMap | Secret>({ apiVersion: "v1", kind, namespace, name });
+  if (!found) return { missing: `${kind} ${name} does not exist` };
+  const bytes = (text: string): string => decodeTextFile(Buffer.from(text, "base64"));
+  const plain = kind === "Secret" ? {} : found.data;
+  const encoded = kind === "Secret" ? found.data : (found as ConfigMap).binaryData;
+  const texts = [
+    ...Object.entries(plain ?? {}).map(([at, text]) => [at, text.replace(/^\uFEFF/, "")] as const),
+    ...Object.entries(encoded ?? {}).map(([at, text]) => [at, bytes(text)] as const),
+  ].sort(([a], [b]) => (a < b ? -1 : 1));
+  const wanted = texts.filter(([at]) => key === undefined || at === key);
+  if (key !== undefined && wanted.length === 0) return { missing: `${kind} ${name} has no key ${key}` };
+  return { texts: wanted.map(([at, text]) => ({ title: `${kind} ${name}, ${at}`, text })) };
+}
+
+/** Returns the instances' startup options, or undefined if no StatefulSet exists yet. */
+async function readStartupOptions(
+  kube: Pick<KubeClient, "list">,
+  { metadata }: DefaultedCluster,
+): Promise<OptionValues | undefined> {
+  const labels = { [LABEL.cluster]: metadata.name, [LABEL.component]: "instance" };
+  const kind = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: metadata.namespace };
+  const sets = await kube.list<StatefulSet>({ ...kind, labels });
+  const own = sets.find((set) => (set.metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP) === INSTANCES_GROUP);
+  return parseOptionsJson(own?.spec?.template.metadata?.annotations?.[STARTUP_OPTIONS_ANNOTATION]);
+}
+
+interface OptionFileInput {
+  readonly cluster: DefaultedCluster;
+  readonly before: OptionValues | undefined;
+  readonly texts: readonly OptionFileText[];
+}
+
+interface LocatedOption extends OptionFileEntry {
+  readonly title: string;
+}
+
+/** Returns the valid options, and a report on the ignored lines. */
+export function validateOptionFiles(
+  rules: OptionFileDependencies["rules"],
+  { cluster, before, texts }: OptionFileInput,
+): Required<LoadedFileOptions> {
+  const read = texts.map(({ title, text }) => ({
+    title,
+    ...parseOptionFile(text, getMysqlSeriesName(cluster.spec.version)),
+  }));
+  const own = new Set(Object.keys(cluster.spec.config ?? {}).map(toBareOptionName));
+  // The last occurrence of an option wins, however its name is spelled.
+  const optionsByName = new Map(
+    read.flatMap(({ title, options }) =>
+      options.map((option): [string, LocatedOption] => [toBareOptionName(option.name), { title, ...option }]),
+    ),
+  );
+  for (const name of own) optionsByName.delete(name);
+  const refused = new Map([
+    ...findUnsuitablePaths(cluster, before, [...optionsByName.values()]),
+    ...findMismatchedCharset(cluster, optionsByName),
+    ...findRejectedOptions(rules, cluster, optionsByName),
+  ]);
+  const redundant = [...refused.keys()].filter(({ name, value }) => isRedundantOption(name, value));
+  const kept = before
+    ? findChangedImmutableOptions(before, optionsByName, own)
+    : new Map<string, MysqlOptionValue | undefined>();
+  const lines = [
+    ...read.flatMap(({ title, left }) =>
+      left.map(({ line, name, why }) => ({ title, line, why: `${name} ${why}.` })),
+    ),
+    ...[...refused]
+      .filter(([one]) => !redundant.includes(one))
+      .map(([{ title, line, name }, why]) => ({ title, line, why: `${name} ${why}` })),
+    ...[...kept.keys()].flatMap((name) => {
+      const one = optionsByName.get(name);
+      return one
+        ? [{ ...one, why: `${name} cannot be changed after creation. Create a new cluster to change it.` }]
+        : [];
+    }),
+  ];
+  const taken = [...optionsByName.values()].filter(
+    (one) => !refused.has(one) && !kept.has(toBareOptionName(one.name)),
+  );
+  const stay = [...kept].flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
+  return {
+    options: Object.fromEntries([...taken.map(({ name, value }) => [name, value] as const), ...stay]),
+    told: {
+      left: formatIgnoredLines(lines),
+      others: [...read.flatMap(describeIgnoredGroups), ...describeRedundantOptions(redundant)],
+    },
+  };
+}
+
+/** A path that is already in effect stays, because removing it could restart mysqld. */
+function findUnsuitablePaths(
+  { spec, status }: DefaultedCluster,
+  before: OptionValues | undefined,
+  options: readonly LocatedOption[],
+): (readonly [LocatedOption, string])[] {
+  return options.flatMap((one) => {
+    const isInEffect = [before, status?.effective].some((known) => known?.[one.name] === one.value);
+    const problem = isInEffect ? undefined : describeOptionPathProblem(one.name, one.value, spec);
+    return problem === undefined ? [] : [[one, problem] as const];
+  });
+}
+
+/** The rules blame the collation for a mismatch, but `spec.config` takes precedence over a file. */
+function findMismatchedCharset(
+  { spec }: DefaultedCluster,
+  optionsByName: ReadonlyMap<string, LocatedOption>,
+): (readonly [LocatedOption, string])[] {
+  const charset = optionsByName.get("character_set_server");
+  const collation = findOptionEntry(spec.config, "collation_server")?.value;
+  if (!charset || collation === undefined || belongsToCharset(collation, String(charset.value))) return [];
+  return [[charset, `does not match collation_server ${collation} in spec.config. Remove one of the two.`]];
+}
+
+const describeRedundantOptions = (options: readonly LocatedOption[]): string[] =>
+  options.length === 0
+    ? []
+    : [`Skipped options that Porpoise manages: ${options.map(({ name }) => name).join(", ")}.`];
+
+/** One error can hide or cause another, so validation is repeated without the rejected options. */
+const MAX_VALIDATION_ROUNDS = 3;
+
+function findRejectedOptions(
+  rules: OptionFileDependencies["rules"],
+  cluster: DefaultedCluster,
+  optionsByName: ReadonlyMap<string, LocatedOption>,
+): ReadonlyMap<LocatedOption, string> {
+  const refused = new Map<LocatedOption, string>();
+  for (let round = 0; round < MAX_VALIDATION_ROUNDS; round += 1) {
+    const left = [...optionsByName.values()].filter((one) => !refused.has(one));
+    const options = Object.fromEntries(left.map(({ name, value }) => [name, value]));
+    const { configFrom: _, ...spec } = cluster.spec;
+    const found = rules({ ...cluster, spec: { ...spec, config: { ...options, ...spec.config } } });
+    const errors = found.flatMap(({ severity, path: [, field, name], message }) => {
+      const one = field === "config" ? left.find((option) => option.name === name) : undefined;
+      return severity === "error" && one ? [[one, message] as const] : [];
+    });
+    if (errors.length === 0) break;
+    for (const [one, message] of errors) if (!refused.has(one)) refused.set(one, message);
+  }
+  return refused;
+}
+
+/** Returns the immutable options that the files would change, with their original values. */
+function findChangedImmutableOptions(
+  before: OptionValues,
+  optionsByName: ReadonlyMap<string, LocatedOption>,
+  own: ReadonlySet<string>,
+): Map<string, MysqlOptionValue | undefined> {
+  const original = new Map(Object.entries(before).map(([key, value]) => [toBareOptionName(key), value]));
+  const differing = Object.entries(INIT_ONLY_OPTIONS).filter(([name, standard]) => {
+    const [was, is] = [original.get(name), optionsByName.get(name)?.value].map((one) =>
+      normaliseInitOnlyValue(one ?? standard),
+    );
+    return !own.has(name) && was !== is;
+  });
+  return new Map(differing.map(([name]) => [name, original.get(name)]));
+}
+
+/** Returns one message per file, with its lines in order. */
+function formatIgnoredLines(
+  lines: readonly { readonly title: string; readonly line: number; readonly why: string }[],
+): string[] {
+  const titles = [...new Set(lines.map(({ title }) => title))];
+  return titles.map((title) => {
+    const own = lines.filter((one) => one.title === title).sort((a, b) => a.line - b.line);
+    return `Ignored in ${title}: ${own.map(({ line, why }) => `line ${line}: ${why}`).join(" ")}`;
+  });
+}
+
+function describeIgnoredGroups({
+  title,
+  others,
+}: {
+  readonly title: string;
+  readonly others: readonly string[];
+}): string[] {
+  if (others.length === 0) return [];
+  return [
+    `${title}: ignored ${others.map((group) => `[${group}]`).join(", ")}, which this mysqld does not read.`,
+  ];
+}

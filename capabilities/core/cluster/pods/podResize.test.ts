@@ -1,0 +1,62 @@
+import type { V1ResourceRequirements } from "@kubernetes/client-node";
+import { expect, test } from "vitest";
+import { ANNOTATION } from "../../../../api/kinds/labels";
+import { toCanonicalSpecJson } from "../../../../api/plan/diff";
+import type { ContainerResources } from "../../../../api/plan/resize";
+import type { Pod, StatefulSet } from "../../../../lib/kube/objects";
+import { evaluatePodResize } from "./podResize";
+
+const original = { requests: { cpu: "1", memory: "1Gi" } };
+const wanted = { requests: { ...original.requests, "ephemeral-storage": "1Gi" } };
+const containers = [{ name: "mysql", resources: original }];
+const pod = {
+  metadata: { uid: "1", annotations: { [ANNOTATION.revision]: "old" } },
+  spec: { containers },
+  status: { containerStatuses: containers },
+} as unknown as Pod;
+
+test.each([
+  ["outdates the pod when it is first seen", original, {}, "old"],
+  ["still outdates the pod later", wanted, { [ANNOTATION.ephemeralStorageChanged]: "true" }, "old"],
+  ["restarts nothing if an earlier release left it unapplied", wanted, {}, "new"],
+])("a change of ephemeral storage %s", (_, resources, annotations, expected) => {
+  const template = { spec: { containers: [{ name: "mysql", resources }] } };
+  const existing = { metadata: { annotations }, spec: { template } } as unknown as StatefulSet;
+  const state = evaluatePodResize({ pod, existing, wanted, revision: "new", revisionWith: () => "old" });
+  expect(state.revision ?? "old").toBe(expected);
+});
+
+const DISK = { "ephemeral-storage": "1Gi" };
+const MEMORY = { memory: "1Gi" };
+
+test.each<[string, ContainerResources["limits"], ContainerResources]>([
+  ["ephemeral storage", undefined, { requests: DISK, limits: DISK }],
+  ["ephemeral storage beside a specified limit", MEMORY, { requests: DISK, limits: DISK }],
+  ["a request for ephemeral storage", MEMORY, { requests: DISK }],
+  ["a CPU limit beside a specified limit", MEMORY, { limits: { cpu: "4" } }],
+])("a pod to which the platform added %s is resized in place and keeps it", (_, limits, added) => {
+  const specify = (cpu: string) => ({ requests: { cpu, ...MEMORY }, ...(limits && { limits }) });
+  const mutate = (cpu: string) => ({
+    requests: { ...specify(cpu).requests, ...added.requests },
+    limits: { ...limits, ...added.limits },
+  });
+  const revisionWith = (resources: ContainerResources) => toCanonicalSpecJson({ resources }) ?? "";
+  const mutated = [{ name: "mysql", resources: mutate("1") }];
+  // The annotation remains from an earlier change of the spec's ephemeral storage.
+  const annotations = {
+    [ANNOTATION.revision]: revisionWith(specify("1")),
+    [ANNOTATION.ephemeralStorageChanged]: "true",
+  };
+  const { sizing } = evaluatePodResize({
+    pod: {
+      metadata: { uid: "1", annotations },
+      spec: { containers: mutated },
+      status: { containerStatuses: mutated },
+    } as unknown as Pod,
+    existing: undefined,
+    wanted: specify("2") as V1ResourceRequirements,
+    revision: revisionWith(specify("2")),
+    revisionWith,
+  });
+  expect(sizing?.to).toEqual(mutate("2"));
+});

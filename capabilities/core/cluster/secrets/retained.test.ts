@@ -1,0 +1,300 @@
+/** Tests what a deletion retains, and recreating a cluster over retained volumes. */
+import { beforeEach, describe, expect, test } from "vitest";
+import type { MySQLCluster } from "../../../../api/kinds/mysqlcluster";
+import { hasOutdatedIntent } from "../intent";
+import { reconcileCluster } from "../../loop/reconcile";
+import {
+  FakeAgents,
+  FakeKube,
+  buildSampleMemberStatus,
+  buildSampleCluster,
+} from "../../../../test/kit/controller/fakes";
+import { decodeSecretValue } from "./secrets";
+import { createFakeControllerDependencies } from "../../../../test/kit/controller/clusterHarness";
+import type { Secret } from "../../../../lib/kube/objects";
+import type { ReconcileDependencies } from "../../loop/dependencies";
+
+const KEY = "retail/shop";
+const CLUSTER = "MySQLCluster retail/shop";
+const ID = "porpoise.dev/cluster-id";
+const INITIALISED = "porpoise.dev/initialised";
+const SECOND = { uid: "uid-2", creationTimestamp: "2026-11-22T00:00:00Z" };
+
+let kube: FakeKube;
+let agents: FakeAgents;
+let ports: ReconcileDependencies;
+let nowMs: number;
+
+beforeEach(() => {
+  kube = new FakeKube();
+  agents = new FakeAgents();
+  nowMs = Date.parse("2026-11-21T12:00:00Z");
+  ports = createFakeControllerDependencies(kube, agents, () => nowMs);
+});
+
+const cluster = () => kube.find<MySQLCluster>(CLUSTER);
+const secret = (name: string) => kube.find<Secret>(`Secret retail/${name}`);
+const getClusterId = () => cluster()?.metadata.annotations?.[ID];
+const secretNames = () =>
+  kube
+    .all("Secret")
+    .map(({ metadata }) => metadata.name)
+    .sort();
+const passwords = () =>
+  ["shop-system", "shop-root", "shop-app"].map((name) => decodeSecretValue(secret(name), "password"));
+const intents = () => [...agents.intents.values()].flat();
+const lastEvent = () => (kube.all("Event").at(-1) as unknown as { message: string }).message;
+const message = (type: string) => cluster()?.status?.conditions?.find((one) => one.type === type)?.message;
+
+/** Simulates Kubernetes: gives every StatefulSet a pod, a volume and a responding agent. */
+function startPods(primary?: string): void {
+  const labels = (name: string) => ({ "porpoise.dev/cluster": "shop", "porpoise.dev/instance": name });
+  for (const { metadata } of kube.all("StatefulSet")) {
+    const place = { namespace: "retail", labels: { ...labels(metadata.name), ...metadata.labels } };
+    const status = { phase: "Running", podIP: "10.0.0.1" };
+    const pod = {
+      ...place,
+      name: `${metadata.name}-0`,
+      uid: `pod-${metadata.name}-${cluster()?.metadata.uid}`,
+    };
+    kube.put({ apiVersion: "v1", kind: "Pod", metadata: pod, status } as never);
+    const claim = { ...place, name: `data-${metadata.name}-0` };
+    kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim });
+    const role = metadata.name === primary ? "primary" : "replica";
+    agents.members.set(
+      metadata.name,
+      buildSampleMemberStatus(metadata.name, { role, clusterId: getClusterId() }),
+    );
+  }
+}
+
+async function createCluster(spec: MySQLCluster["spec"] = {}): Promise<void> {
+  kube.put(buildSampleCluster(spec));
+  await reconcileCluster(ports, KEY);
+  startPods("shop-0");
+  await reconcileCluster(ports, KEY);
+}
+
+/** Simulates `kubectl delete`, including garbage collection. */
+async function deleteCluster(): Promise<void> {
+  const { metadata } = cluster()!;
+  kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
+  await reconcileCluster(ports, KEY);
+  for (const pod of kube.all("Pod")) kube.objects.delete(`Pod retail/${pod.metadata.name}`);
+  await reconcileCluster(ports, KEY);
+  expect(cluster()).toBeUndefined();
+  for (const [key, object] of kube.objects)
+    if (object.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid)) kube.objects.delete(key);
+  agents.members.clear();
+  agents.intents.clear();
+}
+
+const removeVolume = (instance: string) =>
+  kube.objects.delete(`PersistentVolumeClaim retail/data-${instance}-0`);
+
+describe("a cluster recreated over retained volumes", () => {
+  test("keeps its ID and passwords, and is not bootstrapped again", async () => {
+    await createCluster();
+    const [id, before] = [getClusterId(), passwords()];
+    await deleteCluster();
+    expect(secretNames()).toEqual(["shop-app", "shop-root", "shop-system"]);
+    expect(kube.all("PersistentVolumeClaim")).toHaveLength(3);
+
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(lastEvent()).toContain(
+      `Reusing cluster ID ${id} and the retained volumes of shop-0, shop-1, shop-2.`,
+    );
+    expect(cluster()?.status?.phase).toBe("Creating");
+    startPods();
+    await reconcileCluster(ports, KEY);
+    expect(cluster()?.status?.phase).toBe("Creating");
+    expect(getClusterId()).toBe(id);
+    expect(passwords()).toEqual(before);
+    expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
+    expect(intents()).toHaveLength(3);
+    for (const intent of intents())
+      expect(intent).toMatchObject({ clusterId: id, initialised: true, generation: 1, epoch: 1795305600000 });
+  });
+
+  test("publishes the new CA in the application's Secret", async () => {
+    await createCluster();
+    const former = decodeSecretValue(secret("shop-ca"), "ca.crt");
+    await deleteCluster();
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    const authority = decodeSecretValue(secret("shop-ca"), "ca.crt");
+    expect(authority).not.toBe(former);
+    expect(decodeSecretValue(secret("shop-app"), "ca.crt")).toBe(authority);
+  });
+
+  test("keeps its ID if some volumes are missing, and names them in the event", async () => {
+    await createCluster();
+    const id = getClusterId();
+    await deleteCluster();
+    removeVolume("shop-1");
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(getClusterId()).toBe(id);
+    expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
+    expect(lastEvent()).toContain(
+      "the retained volumes of shop-0, shop-2. No volume was found for shop-1, which will start empty.",
+    );
+  });
+
+  test("is bootstrapped with a new ID and the old passwords if no volume remains", async () => {
+    await createCluster();
+    const [id, before] = [getClusterId(), passwords()];
+    await deleteCluster();
+    ["shop-0", "shop-1", "shop-2"].forEach(removeVolume);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(getClusterId()).not.toBe(id);
+    expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined();
+    expect(secret("shop-system")?.metadata.annotations).toMatchObject({ [ID]: getClusterId() });
+    expect(passwords()).toEqual(before);
+    expect(lastEvent()).toContain(
+      `No volumes of the previous cluster ${id} remain, so only its passwords are reused.`,
+    );
+    startPods();
+    await reconcileCluster(ports, KEY);
+    expect(intents().map(({ initialised }) => initialised)).toEqual([false, false, false]);
+  });
+
+  test("ignores volumes that are being deleted", async () => {
+    await createCluster();
+    const id = getClusterId();
+    await deleteCluster();
+    for (const claim of kube.all("PersistentVolumeClaim"))
+      kube.put({ ...claim, metadata: { ...claim.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(getClusterId()).not.toBe(id);
+  });
+
+  test("can still be bootstrapped if it never had a primary", async () => {
+    kube.put(buildSampleCluster());
+    await reconcileCluster(ports, KEY);
+    startPods();
+    const id = getClusterId();
+    await deleteCluster();
+    expect(secret("shop-system")?.metadata.annotations).toMatchObject({ [ID]: id, [INITIALISED]: "false" });
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect([getClusterId(), cluster()?.metadata.annotations?.[INITIALISED]]).toEqual([id, undefined]);
+  });
+
+  test("is assumed to hold data if the previous finalizer was removed by force", async () => {
+    kube.put(buildSampleCluster());
+    await reconcileCluster(ports, KEY);
+    startPods("shop-0");
+    kube.objects.delete(CLUSTER);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
+  });
+
+  test("finds a manually restored system Secret that has no labels", async () => {
+    await createCluster();
+    const id = getClusterId();
+    await deleteCluster();
+    const kept = secret("shop-system")!;
+    kube.put({ ...kept, metadata: { ...kept.metadata, labels: undefined } });
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(getClusterId()).toBe(id);
+  });
+});
+
+describe("Secret ownership under the deletion policy", () => {
+  const owners = () =>
+    ["shop-system", "shop-root", "shop-app"].map((name) =>
+      secret(name)?.metadata.ownerReferences?.map(({ uid }) => uid),
+    );
+  const edit = (volumes: "retain" | "delete") =>
+    kube.put({ ...cluster()!, spec: { deletion: { volumes } } } as MySQLCluster);
+
+  test("follows a policy change in either direction at the next reconcile", async () => {
+    await createCluster();
+    expect(owners()).toEqual([[], [], []]);
+    const { uid = "" } = cluster()!.metadata;
+    edit("delete");
+    await reconcileCluster(ports, KEY);
+    expect(owners()).toEqual([[uid], [uid], [uid]]);
+    edit("retain");
+    await reconcileCluster(ports, KEY);
+    expect(owners()).toEqual([[], [], []]);
+  });
+
+  test("preserves other owner references", async () => {
+    await createCluster();
+    const other = { apiVersion: "v1", kind: "ConfigMap", name: "other", uid: "other" };
+    const root = secret("shop-root")!;
+    kube.put({ ...root, metadata: { ...root.metadata, ownerReferences: [other] } });
+    edit("delete");
+    await reconcileCluster(ports, KEY);
+    edit("retain");
+    await reconcileCluster(ports, KEY);
+    expect(secret("shop-root")?.metadata.ownerReferences).toEqual([other]);
+  });
+
+  test("keeps volumes and Secrets when retain is set just before the deletion", async () => {
+    await createCluster({ deletion: { volumes: "delete" } });
+    const set = { ...kube.find("StatefulSet retail/shop-0")! };
+    kube.put({ ...set, metadata: { ...set.metadata, uid: "set-0" } });
+    const claim = kube.find("PersistentVolumeClaim retail/data-shop-0-0")!;
+    const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: "shop-0", uid: "set-0" };
+    kube.put({ ...claim, metadata: { ...claim.metadata, ownerReferences: [owner] } });
+    edit("retain");
+    const { metadata } = cluster()!;
+    kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
+    expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
+    expect(kube.find("StatefulSet retail/shop-0")).toMatchObject({
+      spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain" } },
+    });
+    kube.put({ ...claim, metadata: { ...claim.metadata, ownerReferences: [] } }); // Kubernetes released it.
+    await deleteCluster();
+    expect(secretNames()).toEqual(["shop-app", "shop-root", "shop-system"]);
+    expect(kube.all("PersistentVolumeClaim")).toHaveLength(3);
+  });
+
+  test("deletes all volumes and Secrets with the delete policy, including previously retained ones", async () => {
+    await createCluster();
+    await deleteCluster();
+    kube.put(buildSampleCluster({ deletion: { volumes: "delete" } }, SECOND));
+    await reconcileCluster(ports, KEY);
+    await deleteCluster();
+    expect([...kube.objects.keys()].filter((key) => !key.startsWith("Event "))).toEqual([]);
+  });
+});
+
+test("reports volumes of another cluster with a remedy, and ignores their members' state", async () => {
+  kube.put(buildSampleCluster());
+  await reconcileCluster(ports, KEY);
+  startPods("shop-0");
+  for (const [name, known] of agents.members) agents.members.set(name, { ...known, clusterId: "old-id" });
+  await reconcileCluster(ports, KEY);
+  const ready = cluster()?.status?.conditions?.find(({ type }) => type === "Ready");
+  expect(ready).toMatchObject({ status: "False", reason: "ForeignVolumes" });
+  expect(message("Stalled")).toBe(
+    `These volumes belong to another cluster: data-shop-0-0 (cluster ID old-id), ` +
+      `data-shop-1-0 (cluster ID old-id), data-shop-2-0 (cluster ID old-id). This cluster's ID is ${getClusterId()}. ` +
+      `To keep their data, restore Secret shop-system and set annotation ${ID}=old-id. ` +
+      "Otherwise, delete the volumes and their pods.",
+  );
+  expect(cluster()?.status?.phase).toBe("Failed");
+  await reconcileCluster(ports, KEY);
+  expect(cluster()?.status?.phase).toBe("Failed");
+  expect(cluster()?.status?.term).toBeUndefined();
+  expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined(); // New volumes can be bootstrapped.
+});
+
+test.each([
+  { what: "the intent of an earlier object", held: { epoch: 1, generation: 9 }, behind: true },
+  { what: "an older generation", held: { epoch: 2, generation: 2 }, behind: true },
+  { what: "no intent", held: { generation: 0 }, behind: true },
+  { what: "the current intent", held: { epoch: 2, generation: 3 }, behind: false },
+  { what: "the current intent without an epoch", held: { generation: 3 }, behind: false },
+])("hasOutdatedIntent is $behind for a member with $what", ({ held, behind }) => {
+  expect(hasOutdatedIntent(held, { epoch: 2, generation: 3 })).toBe(behind);
+});

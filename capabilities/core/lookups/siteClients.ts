@@ -1,0 +1,99 @@
+/** Clients for sending replication requests to the agents of this cluster and of its peer cluster. */
+import {
+  getAgentAddress,
+  type AgentAddress,
+  type AgentTlsCredentials,
+} from "../../../lib/agentClient/client";
+import { API_VERSION, resourceNames } from "../../../api/kinds/names";
+import type { WriterRoleResponse, WriterRoleRequest } from "../../../api/wire/site";
+import type { Pod, Secret } from "../../../lib/kube/objects";
+import { decodeSecretValue } from "../cluster/secrets/secrets";
+import type { ReconcileContext } from "../reconciler/context";
+
+export interface NamespacedClusterName {
+  readonly name: string;
+  readonly namespace: string;
+}
+
+/** Parses "namespace/name". */
+export function parseNamespacedClusterName(text = ""): NamespacedClusterName | undefined {
+  const [namespace, name] = text.split("/");
+  return namespace && name ? { namespace, name } : undefined;
+}
+
+export const buildClusterRef = ({ name, namespace }: NamespacedClusterName) => ({
+  apiVersion: API_VERSION,
+  kind: "MySQLCluster",
+  namespace,
+  name,
+});
+
+export interface SitePrimaryClient {
+  /** Throws an error with the agent's reason if the request is rejected. */
+  order(request: WriterRoleRequest): Promise<WriterRoleResponse>;
+}
+
+export function createOwnPrimaryClient(
+  context: ReconcileContext,
+  name: string,
+): SitePrimaryClient | undefined {
+  const { credentials, instances = [] } = context.observed;
+  const instance = instances.find((one) => one.name === name);
+  const address = instance && getAgentAddress(context, instance);
+  if (!credentials || !address) return undefined;
+  return { order: (request) => context.agents.sendSiteCommand(address, credentials, request) };
+}
+
+/**
+ * Reads the primary in another Kubernetes cluster through this cluster's primary. It accepts no commands.
+ * With `whileAsking`, a replica cluster that no longer requests promotion counts as a failure.
+ */
+export const createRemotePrimaryClient = (
+  own: SitePrimaryClient,
+  { whileAsking = false } = {},
+): SitePrimaryClient => ({
+  async order(request) {
+    if (request.do !== "await")
+      throw new Error("cannot send commands to a MySQLCluster in another Kubernetes cluster");
+    const answer = await own.order({ ...request, do: "far" });
+    if (whileAsking && answer.status.phase === "follows" && answer.asks !== true)
+      throw new Error("the remote cluster no longer requests promotion");
+    return answer;
+  },
+});
+
+export async function createPeerPrimaryClient(
+  context: ReconcileContext,
+  place: NamespacedClusterName,
+  primary: string | undefined,
+): Promise<SitePrimaryClient | undefined> {
+  const agent = primary === undefined ? undefined : await resolvePeerAgent(context, place, primary);
+  return agent && { order: (request) => context.agents.sendSiteCommand(...agent, request) };
+}
+
+/** Returns undefined if the instance has no pod with an address, or the agent Secret is missing. */
+export async function resolvePeerAgent(
+  { kube }: ReconcileContext,
+  { name: clusterName, namespace }: NamespacedClusterName,
+  instance: string,
+): Promise<readonly [AgentAddress, AgentTlsCredentials] | undefined> {
+  const [pod, secret] = await Promise.all([
+    kube.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(instance) }),
+    kube.get<Secret>({
+      apiVersion: "v1",
+      kind: "Secret",
+      namespace,
+      name: resourceNames.agentSecret(clusterName),
+    }),
+  ]);
+  const ip = pod?.status?.podIP;
+  const address = getAgentAddress(
+    { name: clusterName, namespace },
+    { name: instance, pod: { ...(ip !== undefined && { ip }) } },
+  );
+  if (!address || !secret) return undefined;
+  const [certificate = "", key = "", authority = ""] = ["tls.crt", "tls.key", "ca.crt"].map((file) =>
+    decodeSecretValue(secret, file),
+  );
+  return [address, { certificate, key, authority }];
+}

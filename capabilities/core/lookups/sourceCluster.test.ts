@@ -1,0 +1,57 @@
+/** Which login a replica cluster receives for its source. */
+import { expect, test } from "vitest";
+import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
+import type { Secret } from "../../../lib/kube/objects";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
+import { decodeSecretValue } from "../cluster/secrets/secrets";
+import { findRemoteSourceCluster, findLocalSourceCluster } from "./sourceCluster";
+
+const agents = ["porpoise", "porpoise_repl"];
+
+test("a source hands out the link account once its agent creates it, and also while it has no primary", async () => {
+  const world = new OperationTestHarness();
+  await world.createReadyCluster();
+  const { kube } = world;
+  const password = decodeSecretValue(kube.find<Secret>("Secret retail/shop-system"), "repl-password");
+  const find = async () => {
+    await world.run();
+    return findLocalSourceCluster(
+      { kube, cluster: buildSampleCluster({}, { name: "replica" }) },
+      { namespace: "retail", name: "shop" },
+    );
+  };
+  const leader = world.agents.members.get("shop-0")!;
+
+  await kube.patchStatus({ ...world.cluster(), namespace: "retail", name: "shop" }, { linkAccount: null });
+  world.agents.members.set("shop-0", { ...leader, safetyLevel: undefined });
+  expect(await find()).toMatchObject({
+    access: { "repl-username": "porpoise_repl", "repl-password": password },
+  });
+
+  const access = { "repl-username": "porpoise_link", "repl-password": deriveLinkLogin(password).password };
+  world.agents.members.set("shop-0", { ...leader, safetyLevel: 1 });
+  expect(await find()).toMatchObject({ access, agents });
+  world.agents.members.clear();
+  expect(await find()).toMatchObject({ access, agents });
+});
+
+test.each([
+  ["password", "porpoise_repl"],
+  ["link-password", "porpoise_link"],
+])("a remote source whose Secret has the key %s is read as %s", async (key, username) => {
+  const { kube } = new ClusterTestHarness();
+  const data = { username: btoa("porpoise_repl"), [key]: btoa("secret"), "ca.crt": btoa("CA") };
+  kube.put({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "east", namespace: "retail" },
+    data,
+  } as Secret);
+  const cluster = buildSampleCluster({
+    replicaOf: { clusterId: "id", secretName: "east", endpoints: [{ host: "db" }] },
+  });
+  const access = { "repl-username": username, "repl-password": "secret" };
+  expect(await findRemoteSourceCluster({ kube, cluster })).toMatchObject({ access, agents });
+});

@@ -1,0 +1,271 @@
+/**
+ * Reconciles an idle cluster from the cache, with read-only clients and no API requests. If that reconcile
+ * attempts a write, it is discarded and repeated against the API server, so that stale data never causes a
+ * write, a deletion or an agent action. Only volatile status values are written directly.
+ */
+import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import { KubeObjectApplier } from "../../../lib/kube/apply";
+import type { KubeObjectCache } from "../../../lib/kube/cache";
+import type { AgentClient } from "../../../lib/agentClient/client";
+import type { ControllerLogger } from "../../../lib/kube/log";
+import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
+import type { ReconcileResult } from "../queue/queue";
+import { getQueueKey, type ReconcileDependencies } from "./dependencies";
+import { overrideKubeMethods } from "../../../lib/kube/wrap";
+import type { ReconcileMetricsRecorder } from "./runReconcilers";
+import { isRoutineStatusUpdate } from "../status/throttle";
+import type { KubeClient, KubeListQuery } from "../../../lib/kube/port";
+
+/** More work usually follows a write, so the cache is skipped for this long. */
+const CACHE_BYPASS_MS = 5_000;
+/** If the cache has not synced by then, reconciles use the API server. */
+const CACHE_SYNC_TIMEOUT_MS = 20_000;
+
+type ReconcileFunction = (ports: ReconcileDependencies, key: string) => Promise<ReconcileResult | undefined>;
+
+interface CacheBypass {
+  readonly untilMs: number;
+  /** The cache may be tried earlier if it has this resourceVersion of the MySQLCluster. */
+  readonly version?: string | undefined;
+}
+
+export class CachedReconcileRunner {
+  private readonly uncachedRuns = new Map<string, CacheBypass>();
+  private readonly missedVersions = new Map<string, CacheBypass>();
+  private readonly started: Promise<boolean>;
+
+  constructor(
+    private readonly cache: KubeObjectCache,
+    private readonly reconcile: ReconcileFunction,
+  ) {
+    this.started = cache.whenSynced(CACHE_SYNC_TIMEOUT_MS);
+  }
+
+  /**
+   * Bypasses the cache for each listed cluster while its cached version differs, which makes up for a lost watch
+   * event.
+   */
+  verify(listed: readonly KubeObject[], nowMs: number): void {
+    this.missedVersions.clear();
+    for (const cluster of listed) {
+      const key = getQueueKey(cluster);
+      const version = cluster.metadata.resourceVersion;
+      if (!this.hasVersion(key, version))
+        this.missedVersions.set(key, { untilMs: nowMs + CACHE_BYPASS_MS, version });
+    }
+  }
+
+  /** Reconciles one cluster, from the cache if possible. */
+  async run(ports: ReconcileDependencies, key: string): Promise<ReconcileResult | undefined> {
+    await this.started;
+    const nowMs = ports.now().getTime();
+    const [namespace] = key.split("/");
+    const [uncached, missed] = [this.uncachedRuns.get(key), this.missedVersions.get(key)].map((bypass) =>
+      bypass && nowMs < bypass.untilMs ? bypass : undefined,
+    );
+    const isCaughtUp = [uncached, missed].every((bypass) => !bypass || this.hasVersion(key, bypass.version));
+    if (this.cache.syncedIn(namespace) && isCaughtUp) {
+      // Other kinds may still lag behind a recent uncached reconcile, whose intent must not be replaced.
+      const attempt = new ReadOnlyReconcile(ports, this.cache, { maySendIntents: !uncached });
+      const outcome = await settle(this.reconcile(attempt.ports, key));
+      if (!attempt.mustWrite) {
+        if (!uncached) this.uncachedRuns.delete(key);
+        attempt.flushMetrics();
+        return outcome();
+      }
+    }
+    return this.runUncached(ports, key, nowMs + CACHE_BYPASS_MS);
+  }
+
+  private async runUncached(ports: ReconcileDependencies, key: string, untilMs: number) {
+    this.uncachedRuns.set(key, { untilMs });
+    let version: string | undefined;
+    const kube = withResponseListener(ports.kube, (object) => {
+      this.cache.remember(object);
+      if (object.kind === MYSQLCLUSTER_KIND && getQueueKey(object) === key)
+        version = object.metadata.resourceVersion;
+    });
+    const result = await this.reconcile({ ...ports, kube }, key);
+    // If nothing is pending, the next reconciles are usually caused by the watch events of these writes.
+    if (result === undefined) this.uncachedRuns.set(key, { untilMs, version });
+    return result;
+  }
+
+  private hasVersion(key: string, version: string | undefined): boolean {
+    const [namespace, name = ""] = key.split("/");
+    const cached = this.cache.get({ apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, namespace, name });
+    return version !== undefined && cached?.metadata.resourceVersion === version;
+  }
+}
+
+/** Returns a function that yields the promise's value or throws its error. */
+async function settle<T>(work: Promise<T>): Promise<() => T> {
+  try {
+    const value = await work;
+    return () => value;
+  } catch (error) {
+    return () => {
+      throw error;
+    };
+  }
+}
+
+/** Wraps the client so that the listener sees every object that the API server returns. */
+function withResponseListener(kube: KubeClient, listener: (object: KubeObject) => void): KubeClient {
+  const noted = <T extends KubeObject | undefined | false>(object: T): T => {
+    if (object) listener(object);
+    return object;
+  };
+  return overrideKubeMethods(kube, {
+    apply: async (object) => noted(await kube.apply(object)),
+    create: async (object) => noted(await kube.create(object)),
+    patchStatus: async (ref, status, version) => noted(await kube.patchStatus(ref, status, version)),
+    get: async <T extends KubeObject>(ref: KubeObjectRef) => noted(await kube.get<T>(ref)),
+    list: async <T extends KubeObject>(query: KubeListQuery) => (await kube.list<T>(query)).map(noted),
+    patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) =>
+      noted(await kube.patch<T>(ref, change)),
+  });
+}
+
+class WriteRefused extends Error {
+  constructor(what: string) {
+    super(`cannot ${what} during a read-only reconcile`);
+    this.name = "WriteRefused";
+  }
+}
+
+/** Provides the read-only dependencies for one cached reconcile. */
+export class ReadOnlyReconcile {
+  /** A write was attempted, so the result of this reconcile must be discarded. */
+  mustWrite = false;
+  readonly ports: ReconcileDependencies;
+  private readonly pendingMetrics: (() => void)[] = [];
+
+  constructor(
+    private readonly real: ReconcileDependencies,
+    private readonly cache: KubeObjectCache,
+    private readonly options = { maySendIntents: true },
+  ) {
+    const kube = this.kube();
+    this.ports = {
+      ...real,
+      kube,
+      agents: this.agents(),
+      applier: new KubeObjectApplier(
+        kube,
+        () => real.now().getTime(),
+        (ref) => cache.get(ref) ?? undefined,
+        real.applier.rewritten,
+      ),
+      bundleSentAtByPod: new Overlay(real.bundleSentAtByPod),
+      meter: real.meter && this.meter(real.meter),
+      ...(real.log && { log: this.log(real.log) }),
+    };
+  }
+
+  flushMetrics(): void {
+    this.pendingMetrics.forEach((record) => record());
+  }
+
+  private refuse(what: string): never {
+    this.mustWrite = true;
+    throw new WriteRefused(what);
+  }
+
+  private kube(): KubeClient {
+    const refuse = async (what: string): Promise<never> => this.refuse(what);
+    const real = withResponseListener(this.real.kube, (object) => this.cache.remember(object));
+    const reads: Pick<KubeClient, "get" | "list"> = {
+      get: async <T extends KubeObject>(ref: KubeObjectRef) => {
+        const known = this.cache.get(ref);
+        return known === undefined ? real.get<T>(ref) : ((known ?? undefined) as T | undefined);
+      },
+      list: async <T extends KubeObject>(query: KubeListQuery) => {
+        const known = this.cache.list(query);
+        return known === undefined ? real.list<T>(query) : ([...known] as T[]);
+      },
+    };
+    const statusWrites: Pick<KubeClient, "patchStatus"> = {
+      patchStatus: async (ref, status, read) => {
+        if (isRecoveryWindowUpdate(status)) return real.patchStatus(ref, status, read);
+        const version = this.getVersionForVolatileUpdate(ref, status);
+        if (version === undefined) return refuse("patchStatus");
+        return real.patchStatus(ref, status, version).catch(() => refuse("patchStatus"));
+      },
+    };
+    // Only these methods are safe with stale data. All others, including future ones, are rejected.
+    return new Proxy({ ...reads, ...statusWrites } as KubeClient, {
+      get: (known, name) => Reflect.get(known, name) ?? (() => refuse(String(name))),
+    });
+  }
+
+  /**
+   * Returns the cached resourceVersion if only volatile values change. They come fresh from the agents, and
+   * the version ensures that the rest of the status still matches the cache.
+   */
+  private getVersionForVolatileUpdate(ref: KubeObjectRef, change: object): string | undefined {
+    const { status, metadata } = (this.cache.get(ref) ?? {}) as Partial<MySQLCluster>;
+    const moment = { now: this.real.now(), uid: metadata?.uid };
+    return status && isRoutineStatusUpdate(status, { ...status, ...change }, moment)
+      ? metadata?.resourceVersion
+      : undefined;
+  }
+
+  private agents(): AgentClient {
+    const { agents } = this.real;
+    const refuse = async (what: string): Promise<never> => this.refuse(what);
+    // Only reading the status and sending an intent are allowed. Intents are monotonic, because an agent
+    // keeps the newest. The exception is `initialised: false`, which must never come from stale data.
+    return new Proxy(agents, {
+      get: (target, name) => {
+        if (name === "status") return target.status.bind(target);
+        if (name !== "putIntent") return () => refuse(`call ${String(name)} on an agent`);
+        return (...args: Parameters<AgentClient["putIntent"]>) => {
+          const intent: ClusterIntent = args[2];
+          return intent.initialised && this.options.maySendIntents
+            ? target.putIntent(...args)
+            : refuse("send an intent");
+        };
+      },
+    });
+  }
+
+  /** A refused write is no failure. The reconcile that follows it logs whatever really happens. */
+  private log(real: ControllerLogger): ControllerLogger {
+    const forward = (level: keyof ControllerLogger) => (details: object, message: string) => {
+      if (!this.mustWrite) real[level](details, message);
+    };
+    return { info: forward("info"), warn: forward("warn"), error: forward("error") };
+  }
+
+  private meter(real: ReconcileMetricsRecorder): ReconcileMetricsRecorder {
+    return {
+      reconciler: (...of) => void this.pendingMetrics.push(() => real.reconciler(...of)),
+      agents: (...of) => void this.pendingMetrics.push(() => real.agents(...of)),
+    };
+  }
+}
+
+/**
+ * The end of the recovery window advances with every commit. A stale value is still true, so it is written
+ * with one request instead of an uncached reconcile.
+ */
+function isRecoveryWindowUpdate(status: object): boolean {
+  const { backup, ...others } = status as { readonly backup?: object };
+  const fields = Object.keys(backup ?? {});
+  const isOnly = fields.every((field) => field === "restorableTo" || field === "archiveLag");
+  return Object.keys(others).length === 0 && fields.length > 0 && isOnly;
+}
+
+/** Reads fall through to the underlying map, which is never modified. */
+class Overlay<K, V> extends Map<K, V> {
+  constructor(private readonly below: ReadonlyMap<K, V>) {
+    super();
+  }
+
+  override get(key: K): V | undefined {
+    return super.get(key) ?? this.below.get(key);
+  }
+}

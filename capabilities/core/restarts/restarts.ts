@@ -1,0 +1,83 @@
+/** Finds outdated pods and their restart order, using the plan that admission prints. */
+import { computeChangePlan, findPlanStep, type OutdatedMember } from "../../../api/plan/plan";
+import type { PlanClusterState, PlanMemberState } from "../../../api/plan/state";
+import { toPlanMember, selectInstancesByName } from "../cluster/members/planMembers";
+import type { ObservedInstance } from "../cluster/instance";
+
+export interface RollingRestartPlan {
+  /** The outdated instances in spec order, each with the reason. */
+  readonly outdated: ReadonlyMap<ObservedInstance, string>;
+  /** The steps in execution order. */
+  readonly steps: readonly { readonly do: "restart" | "switchover"; readonly instance: ObservedInstance }[];
+}
+
+/** Returns the actual and desired state of the pods, as input for the plan. */
+export const buildPodPlanStates = (
+  wanted: readonly ObservedInstance[],
+): Readonly<Record<"found" | "wanted", PlanClusterState>> => ({
+  found: { members: wanted.map(toActualState) },
+  wanted: { members: wanted.map(toDesiredState) },
+});
+
+export function planRollingRestart(
+  wanted: readonly ObservedInstance[],
+  primary?: string,
+): RollingRestartPlan {
+  const step = findPlanStep(computeChangePlan({ ...buildPodPlanStates(wanted), primary }), "restart");
+  const { outdated = [], steps = [] } = step ?? {};
+  return {
+    outdated: new Map(
+      outdated.flatMap((one) =>
+        selectInstancesByName([one.name], wanted).map((instance) => [
+          instance,
+          describeRestartReason(one, instance),
+        ]),
+      ),
+    ),
+    steps: steps.flatMap(({ do: act, name }) =>
+      selectInstancesByName([name], wanted).map((instance) => ({ do: act, instance })),
+    ),
+  };
+}
+
+/**
+ * A placeholder for the rest of a resizable pod, in which only CPU and memory differ (cluster/podResize.ts).
+ */
+const UNCHANGED_TEMPLATE = "as it was made";
+
+function toActualState(instance: ObservedInstance): PlanMemberState {
+  const { pod, sizing } = instance;
+  const size = sizing && { resources: sizing.has, rest: UNCHANGED_TEMPLATE };
+  const made = pod && { template: pod.revision, options: pod.startedWith, size };
+  return { ...toPlanMember(instance), made };
+}
+
+function toDesiredState(instance: ObservedInstance): PlanMemberState {
+  const { target, sizing } = instance;
+  const size = sizing && { resources: sizing.to, rest: UNCHANGED_TEMPLATE };
+  const made = target && { template: target.revision, options: target.options, size };
+  return {
+    ...toPlanMember(instance),
+    made,
+    restart: target?.restart !== undefined || hasOutdatedReadOnlyMode(instance),
+  };
+}
+
+/**
+ * A primary keeps the `spec.readOnly` value that it was elected with, so a change needs a switchover, or a
+ * restart if there is no other instance. Agents that predate the setting are ignored, because they would
+ * never apply it.
+ */
+export const hasOutdatedReadOnlyMode = ({ member, target }: ObservedInstance): boolean =>
+  member?.refusesWrites !== undefined &&
+  target !== undefined &&
+  member.refusesWrites !== (target.refusesWrites === true);
+
+function describeRestartReason({ need }: OutdatedMember, instance: ObservedInstance): string {
+  const { pod, target } = instance;
+  const template = need.template ? [`pod template ${pod?.revision} -> ${target?.revision}`] : [];
+  const requested = target?.restart ? [target.restart.why] : [];
+  const inPlace = target?.resizeFailed === undefined ? [] : [target.resizeFailed];
+  const readOnly = hasOutdatedReadOnlyMode(instance) ? ["readOnly"] : [];
+  return [...template, ...need.options, ...requested, ...inPlace, ...readOnly].join(", ");
+}

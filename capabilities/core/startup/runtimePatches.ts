@@ -1,0 +1,62 @@
+/**
+ * Patches Pepr and its Kubernetes client. It must be the first import of pepr.ts (docs/design/pepr.md,
+ * HTTPS server).
+ *
+ * 1. Pepr's HTTPS server gets a longer idle timeout, certificate reloading and a graceful shutdown
+ *    (capabilities/core/startup/webhookServer.ts).
+ * 2. kubernetes-fluent-client creates an undici Agent per call, whose TLS connection stays open for up to 10
+ *    minutes, so 500 calls leave 500 sockets. The patch shares one Agent per set of credentials.
+ * 3. The client's watches can die unnoticed, so the health probes track each watch from its start.
+ */
+import https from "node:https";
+import {
+  WEBHOOK_DRAIN_MS,
+  CERTIFICATE_POLL_MS,
+  getWebhookTlsPaths,
+  extendWebhookServer,
+  type WebhookServerHandle,
+  type WebhookServerOptions,
+} from "./webhookServer";
+import { undici, Watcher } from "../../../lib/kube/fluentClient";
+import { WatchHealthTracker } from "../../../lib/kube/watchHealth";
+
+type CreateServer = (options: https.ServerOptions, listener?: unknown) => https.Server;
+
+/** Undefined until Pepr has created its HTTPS server. */
+export let peprServer: WebhookServerHandle | undefined;
+/** Receives the result of each certificate reload. `startModule` installs a listener that logs it. */
+export const certificateReloadHooks: { serving: WebhookServerOptions["onReload"] } = {
+  serving: () => undefined,
+};
+/** Tracks the health of every watch in this process. */
+export const processWatchHealth = new WatchHealthTracker(() => Date.now());
+
+const createServer = https.createServer.bind(https) as CreateServer;
+(https as { createServer: CreateServer }).createServer = (options, listener) => {
+  const onReload: WebhookServerOptions["onReload"] = (event) => certificateReloadHooks.serving(event);
+  const servingOptions = {
+    files: getWebhookTlsPaths(process.env),
+    lookMs: CERTIFICATE_POLL_MS,
+    drainMs: WEBHOOK_DRAIN_MS,
+    onReload,
+  };
+  peprServer = extendWebhookServer(createServer(options, listener), options, servingOptions);
+  return peprServer.server;
+};
+
+const agentsByCredentials = new Map<string, object>();
+undici.Agent = new Proxy(undici.Agent, {
+  construct(target, [options]: ConstructorParameters<typeof undici.Agent>) {
+    const { ca, cert, key } = options?.connect ?? {};
+    const credentials = [ca, cert, key].map(String).join("|");
+    const agent = agentsByCredentials.get(credentials) ?? new target(options);
+    agentsByCredentials.set(credentials, agent);
+    return agent;
+  },
+});
+
+const { start } = Watcher.prototype;
+Watcher.prototype.start = function (this: typeof Watcher.prototype) {
+  processWatchHealth.trackFluentWatcher(this.events);
+  return start.call(this);
+};

@@ -1,0 +1,162 @@
+/** Every status field in the CRD must be populated, unless its description says "Not filled yet". */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { load } from "js-yaml";
+import { expect, test } from "vitest";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../../scripts/generate/schema";
+import {
+  buildSampleMemberStatus,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../../test/kit/controller/fakes";
+import { withAccessApprovals } from "../loop/approvals";
+import type { ObservedInstance } from "../cluster/instance";
+import type { ObservedClusterState } from "../reconciler/observed";
+import { computeTestClusterStatus } from "../../../test/kit/controller/status";
+
+const crd = load(readFileSync(join(__dirname, "../../../crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
+
+/** Skips the fields that are marked as not filled yet. */
+function listSchemaPaths(schema: CrdSchema, here = ""): string[] {
+  if (/Not filled yet/.test(schema.description ?? "")) return [];
+  const { properties } = schema.items ?? schema;
+  if (properties === undefined) return [here];
+  return Object.entries(properties).flatMap(([name, below]) => listSchemaPaths(below, `${here}.${name}`));
+}
+
+/** A map with user-defined keys counts as one path. */
+function listPopulatedPaths(value: unknown, here = ""): string[] {
+  if (value === undefined) return [];
+  if (Array.isArray(value)) return value.flatMap((item) => listPopulatedPaths(item, here));
+  if (typeof value !== "object" || value === null || here === ".effective") return [here];
+  return Object.entries(value).flatMap(([name, below]) => listPopulatedPaths(below, `${here}.${name}`));
+}
+
+const place = { node: "node1", zone: "a" };
+const pod = { ...place, uid: "u", ip: "10.0.0.1", phase: "Running", terminating: false, revision: "a" };
+const instance = (name: string, status?: Partial<MemberStatus>): ObservedInstance => ({
+  name,
+  wanted: true,
+  kind: "voter",
+  group: "",
+  pod,
+  target: { revision: "b", settled: true },
+  volumeDeleted: true,
+  ...(status && { member: buildSampleMemberStatus(name, status) }),
+});
+
+test("populates exactly the status fields that the CRD describes", () => {
+  const at = "2026-11-21T11:00:00Z";
+  const phasesMs = { election: 600 };
+  const lastFailover = { at, term: 2, from: "shop-1", to: "shop-0", reason: "transfer", phasesMs } as const;
+  const discarded = { at, gtids: "a:1", how: "rewind" } as const;
+  const disk = { freeBytes: 1e9, totalBytes: 2e9 };
+  const quorum = { voters: 3, needed: 2, alive: 2 };
+  const suspect = { account: "app", digest: "0a1b", statement: "SELECT ?" };
+  const lastEnd = { at, how: "was killed", errors: ["[ERROR] x"], reason: "OutOfMemory", suspect };
+  const site = { phase: "follows", epoch: 1, writer: "d", lagMs: 12, isCurrent: true, givenUp: "a:7" };
+  const own = { lastEnd, executed: "a:1-9", lagMs: 3, disk, mysqlVersion: "9.7.4" };
+  const observed: Partial<ObservedClusterState> = {
+    instances: [
+      instance("shop-0", { ...own, role: "primary", quorum, lastFailover, site, lossy: true }),
+      instance("shop-1", { ...own, discarded }),
+      instance("shop-2"),
+    ],
+    secrets: { differs: "shop-root is not the writer's" },
+    options: { max_connections: "200" },
+    proxies: { wanted: 2, ready: 1, areUsed: true, routing: "Local" },
+    replacements: [{ name: "shop-2", reason: "Removing", message: "The old voter is being removed." }],
+    site: { name: "dc1/shop", followed: { clusterId: "d" } },
+    volumes: [
+      {
+        name: "data-shop-0-0",
+        instance: "shop-0",
+        wantedBytes: 2,
+        hasBytes: 1,
+        waitsFor: "its storage",
+        storageClass: "fast",
+      },
+    ],
+    binlogService: { instances: 2, ready: 1, message: "A pod is not running." },
+    tls: { notAfter: new Date(at), renewed: [], shown: { issuer: "CN=x", notAfter: at } },
+    rollout: {
+      outdated: [{ name: "shop-1", why: "x" }],
+      byHand: false,
+      waitsFor: "shop-2",
+      since: "2026-11-21T12:00:00Z",
+    },
+    restored: { backup: "nightly", path: "c/base/1", time: at, to: at, gtid: "a:1-5", accounts: ["api@%"] },
+    archive: {
+      intervalMs: 30_000,
+      sinceMs: 0,
+      state: { at, bytes: 1, from: at, to: at, gtids: "a:1-5" },
+      logs: { isNeeded: true, by: ["shop-0"] },
+    },
+    backups: {
+      summary: { good: { key: "retail/nightly", name: "nightly", endedMs: Date.parse(at) } },
+      noSnapshots: { storageClass: "fast", since: at },
+    },
+  };
+  const ids = { clusterId: "c", formerClusterIds: ["b"], initialised: true };
+  // shop-2 has responded before.
+  const former = {
+    lastSwitchover: { at, outage: "120ms" },
+    slowDisks: [{ at, instance: "shop-1", term: 1, bytesPerSecond: 1e6, operationsPerSecond: 20 }],
+    members: [
+      { name: "shop-2", role: "replica" as const, ready: true, restartingSince: "2026-11-21T11:59:00Z" },
+    ],
+  };
+  const use = {
+    clusterId: "a",
+    replaced: true,
+    grants: [{ by: "dc1/shop", listedSince: at, revoked: true }],
+  };
+  const approvals = [
+    { action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada", approvedAt: at, ...use },
+  ];
+  const cluster = {
+    ...buildSampleCluster({
+      services: { binlog: {} },
+      failover: { replaceAfter: "10m" },
+      logs: { binary: { maxSize: "1Gi" } },
+      backup: { stores: [{ name: "main", ref: { name: "shared" } }] },
+    }),
+    status: {
+      ...former,
+      clusterId: "c",
+      backup: { timelineStarts: [at], timelineEnds: [at] },
+      access: { approvals },
+    },
+  };
+  const status = computeTestClusterStatus(cluster, {
+    ...ids,
+    observed,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    now: new Date("2026-11-21T12:00:00Z"),
+  });
+  const wanted = listSchemaPaths(getCrdSchema(crd).properties?.["status"] ?? {});
+  // Only a cluster that has no data yet reports a bootstrap error.
+  const { bootstrapError } = computeTestClusterStatus(
+    buildSampleCluster({ bootstrap: { restore: { backup: "nightly" } } }),
+    {
+      ...ids,
+      initialised: false,
+      observed: { bootstrapResult: { error: "The store is unreachable." } },
+      settings: SAMPLE_CONTROLLER_SETTINGS,
+      now: new Date(at),
+    },
+  );
+  const { unavailableSince } = computeTestClusterStatus(cluster, {
+    ...ids,
+    observed: { instances: [] },
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    now: new Date(at),
+  });
+  const filled = listPopulatedPaths({
+    ...withAccessApprovals(cluster, status),
+    bootstrapError,
+    unavailableSince,
+  });
+  expect([...new Set(filled)].sort()).toEqual(wanted.sort());
+});

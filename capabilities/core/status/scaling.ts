@@ -1,0 +1,53 @@
+/** Describes the members that are being added or removed. */
+import type { ClusterMembers } from "../cluster/members/members";
+import type { ObservedInstance } from "../cluster/instance";
+import type { ObservedClusterState } from "../reconciler/observed";
+import { describeMembershipWait } from "../cluster/members/votes";
+
+/** Available both during a reconcile and while building the status. */
+interface MembershipState {
+  readonly members: ClusterMembers;
+  readonly observed: Partial<ObservedClusterState>;
+}
+
+/** Returns a `waitsFor` phrase, or undefined if the membership is not changing. */
+export function describeScalingWait(state: MembershipState): string | undefined {
+  const all = listMembershipChanges(state);
+  return all.length === 0 ? undefined : `scaling to complete (${all.join(". ").slice(0, 475)})`;
+}
+
+/** Returns one line per member, with what it is waiting for. */
+export function listMembershipChanges({
+  members,
+  observed: { retirement },
+}: MembershipState): readonly string[] {
+  const { leader, change } = members;
+  const leaving =
+    retirement?.waiting.map(({ name, waitsFor }) => `Removing ${name}: waiting for ${waitsFor}`) ?? [];
+  const removed = retirement?.removed.map(({ name }) => `Removed ${name}`) ?? [];
+  const coming = members.all.filter((one) => isJoining(one, members)).map(describeJoin);
+  return [...leaving, ...removed, ...coming];
+
+  function describeJoin({ name, member, leaving: isReplaced }: ObservedInstance): string {
+    if (isReplaced) return `Adding ${name}: waiting for its previous pod and volume to be replaced`;
+    if (change?.name === name) return `Adding ${name}: waiting for ${change.waitsFor}`;
+    if (!member) return `Adding ${name}: waiting for its pod to start`;
+    if (change) return `Adding ${name}: waiting for the membership change of ${change.name} to complete`;
+    return `Adding ${name}: ${describeMembershipWait(leader) ?? member.phase}`;
+  }
+}
+
+/**
+ * Checks for a desired voter that has no vote yet. With a witness, an unresponsive instance may have been
+ * voted out so that writes can continue. That is a failure, not a scale-out.
+ */
+function isJoining({ name, kind, member }: ObservedInstance, members: ClusterMembers): boolean {
+  if (kind === "learner" || members.hasVote(name)) return false;
+  return member !== undefined || !members.all.some((one) => one.kind === "witness");
+}
+
+/** False if the restarts are waiting for the user or for a maintenance window. */
+export function isRollingRestartActive({ rollout }: Partial<ObservedClusterState>): boolean {
+  if (rollout === undefined || rollout.outdated.length === 0) return false;
+  return !rollout.byHand && rollout.byPerson !== true && rollout.isWindow !== true;
+}

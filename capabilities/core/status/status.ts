@@ -1,0 +1,166 @@
+/** Builds a MySQLCluster's status from the reconcilers' observations. */
+import { getBackupFolder } from "../../../api/kinds/backupFolder";
+import { LABEL } from "../../../api/kinds/labels";
+import { INSTANCES_GROUP } from "../../../api/kinds/members";
+import { resolveComponentImage } from "../../../api/mysql/images";
+import { isStopRequested, type DefaultedCluster } from "../cluster/cluster";
+import { isClusterBeingDeleted } from "../cluster/lifecycle/deletionProtection";
+import { buildClusterMembers, type ClusterMembers } from "../cluster/members/members";
+import type { PersistentApiRejection } from "../../../lib/kube/errors";
+import { arePodsBlockedByForeignObjects, describeForeignObjects } from "../../../lib/kube/foreign";
+import { isMemberPodBlocked } from "../reconciler/podBlockers";
+import type { Reconciler } from "../reconciler/reconciler";
+import { REQUEUE_BUSY_MS, REQUEUE_DEGRADED_MS, REQUEUE_BLOCKED_MS } from "../reconciler/requeueDelays";
+import type { ObservedClusterState } from "../reconciler/observed";
+import { buildClusterConditions } from "./conditions";
+import type {
+  ReconcileBlocker,
+  ClusterStatusContext,
+  ClusterPhase,
+  ClusterStatus,
+} from "../reconciler/statusFacts";
+import { listPendingChanges } from "./pending";
+import { isOnlyRestarting, isUnavailableForRestart } from "./plannedRestarts";
+import { isRollingRestartActive, describeScalingWait } from "./scaling";
+import { isAwaitingInitialAccounts } from "./progress";
+import { isClusterStarting } from "./stopped";
+import { findSecretBlockingQuorum, isQuorumHiddenByCertificates } from "./certificateMismatch";
+
+export interface ClusterStatusInput extends Omit<ClusterStatusContext, "cluster" | "members"> {
+  /** A request that the API server rejected in this reconcile. */
+  readonly refusal?: PersistentApiRejection;
+}
+
+/**
+ * Values that are currently unknown, such as the version or the last failover, keep their previous values.
+ */
+export function buildClusterStatus(
+  reconcilers: readonly Reconciler[],
+  cluster: DefaultedCluster,
+  given: ClusterStatusInput,
+): ClusterStatus {
+  const { observed, clusterId, formerClusterIds, settings } = given;
+  const input = withBlocker(given, cluster.metadata.name);
+  const members = buildClusterMembers(cluster, observed.instances ?? []);
+  const facts: ClusterStatusContext = { ...input, cluster, members };
+  const hasStore = (cluster.spec.backup?.stores ?? []).length > 0;
+  const parts = reconcilers.map((reconciler) => reconciler.status?.(facts));
+  return {
+    ...mergeStatusParts(parts),
+    phase: determineClusterPhase(cluster, members, areVotersBlocked(given) ? input : given),
+    observedGeneration: cluster.metadata.generation,
+    conditions: buildClusterConditions(reconcilers, facts),
+    selector: `${LABEL.cluster}=${cluster.metadata.name},${LABEL.component}=instance,!${LABEL.pool}`,
+    image: resolveComponentImage("engine", cluster.spec, settings.images),
+    clusterId,
+    ...(formerClusterIds.length > 0 && { formerClusterIds }),
+    ...(hasStore && { backupFolder: getBackupFolder(cluster, clusterId) }),
+    pending: listPendingChanges(facts),
+  };
+}
+
+/** `backup` is merged field by field, because both the backup and archive reconcilers contribute to it. */
+function mergeStatusParts(parts: readonly (Partial<ClusterStatus> | undefined)[]): Partial<ClusterStatus> {
+  const { backup: _each, ...all } = Object.assign({}, ...parts) as Partial<ClusterStatus>;
+  const backup = Object.assign({}, ...parts.map((part) => part?.backup)) as NonNullable<
+    ClusterStatus["backup"]
+  >;
+  return { ...all, ...(Object.keys(backup).length > 0 && { backup }) };
+}
+
+/** Reports name conflicts and API server rejections as the blocker, unless there already is one. */
+function withBlocker(given: ClusterStatusInput, clusterName: string): ClusterStatusInput {
+  const taken = describeForeignObjects(given.observed.foreign, clusterName);
+  const foreign: readonly ReconcileBlocker[] =
+    taken === undefined ? [] : [{ reason: "NameTaken", message: taken }];
+  const all = [...foreign, ...(given.refusal ? [given.refusal] : [])];
+  const [first] = all;
+  if (!first) return given;
+  const message = all.map((one) => one.message).join(" ");
+  return { blocker: { reason: first.reason, message }, ...given };
+}
+
+/**
+ * Checks whether the blocker prevents the voters from being created, instead of affecting only other objects.
+ */
+function areVotersBlocked({ observed, refusal }: ClusterStatusInput): boolean {
+  const voters = (observed.instances ?? []).filter(({ wanted, kind }) => wanted && kind !== "learner");
+  return (
+    arePodsBlockedByForeignObjects(observed.foreign, INSTANCES_GROUP) ||
+    (refusal !== undefined && voters.some(isMemberPodBlocked))
+  );
+}
+
+export function determineClusterPhase(
+  cluster: DefaultedCluster,
+  members: ClusterMembers,
+  { initialised, blocker, observed, now }: ClusterStatusInput,
+): ClusterPhase {
+  const { spec } = cluster;
+  if (isClusterBeingDeleted(cluster)) return "Deleting";
+  if (spec.paused === true) return "Paused";
+  if (isStopRequested(cluster)) return isDown(observed) ? "Stopped" : "Updating";
+  if (observed.restoring && !blocker) return getBootstrapPhase(observed.restoring);
+  if (!initialised) return blocker ? "Failed" : "Creating";
+  if (isAwaitingInitialAccounts(cluster, members)) return "Creating";
+  const isRestarting = members.leader ? isOnlyRestarting : isUnavailableForRestart;
+  if (isRestarting({ cluster, members, observed, now })) return "Updating";
+  if (findSecretBlockingQuorum(members, observed) !== undefined) return "Failed";
+  return members.leader ? getPhaseWithPrimary(members, observed) : getPhaseWithoutPrimary(cluster, members);
+}
+
+function getPhaseWithPrimary(
+  members: ClusterMembers,
+  observed: ClusterStatusInput["observed"],
+): ClusterPhase {
+  if (describeScalingWait({ observed, members }) !== undefined || isRollingRestartActive(observed))
+    return "Updating";
+  if (members.ready.length < members.all.length) return "Degraded";
+  const { refusesWrites, site } = members.leader ?? {};
+  const follows = site !== undefined && site.phase !== "writes";
+  return refusesWrites === true || follows ? "ReadOnly" : "Ready";
+}
+
+function getBootstrapPhase({ failure, isCreation = false }: ObservedClusterState["restoring"]): ClusterPhase {
+  if (failure !== undefined) return "Failed";
+  return isCreation ? "Creating" : "Restoring";
+}
+
+const isDown = ({ stop }: Partial<ObservedClusterState>): boolean =>
+  stop !== undefined && stop.waitsFor === undefined;
+
+function getPhaseWithoutPrimary(cluster: DefaultedCluster, members: ClusterMembers): ClusterPhase {
+  if (isClusterStarting(cluster, members)) return "Updating";
+  // A cluster that was recreated over retained volumes has not served yet, so it cannot have failed.
+  if (cluster.status?.phase === "Creating") return "Creating";
+  if (isQuorumHiddenByCertificates(members)) return "Degraded";
+  return members.quorum.alive >= members.quorum.needed ? "FailingOver" : "NoQuorum";
+}
+
+/** Returns undefined if the watches and the periodic resync are sufficient. */
+export function computeRequeueDelayMs(
+  reconcilers: readonly Reconciler[],
+  after: ClusterStatus,
+  observed: Partial<ObservedClusterState>,
+): number | undefined {
+  const waits = [
+    getPhaseRequeueMs(after, observed),
+    ...reconcilers.map((one) => one.comeAgainMs?.(after, observed)),
+  ];
+  const known = waits.filter((ms) => ms !== undefined);
+  return known.length === 0 ? undefined : Math.min(...known);
+}
+
+function getPhaseRequeueMs(
+  { phase }: ClusterStatus,
+  { instances = [], restoring, rollout }: Partial<ObservedClusterState>,
+): number | undefined {
+  // An administrator must act. If a pod is created anyway, the watch reports it.
+  if (phase === "Failed" || (phase === "Creating" && instances.some(({ refused }) => refused)))
+    return REQUEUE_BLOCKED_MS;
+  if (phase === "Deleting") return REQUEUE_BLOCKED_MS; // The cluster serves until its final backup completes.
+  if (phase === "Updating" && rollout?.preflightProblem !== undefined) return REQUEUE_BLOCKED_MS;
+  if (restoring) return REQUEUE_BLOCKED_MS; // The watch reports when the restore pod finishes.
+  if (phase === "Ready" || phase === "ReadOnly" || phase === "Stopped") return undefined;
+  return phase === "Degraded" ? REQUEUE_DEGRADED_MS : REQUEUE_BUSY_MS;
+}

@@ -1,0 +1,88 @@
+/**
+ * With PORPOISE_REGISTRY=host/path, builds the images locally and pushes them to that registry, for nodes
+ * that cannot reach a public one. Images given by PORPOISE_IMAGE or PORPOISE_MYSQL_IMAGE are used unchanged.
+ */
+import { mkdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { COMPONENT_IMAGES } from "../api/mysql/images";
+import { SUPPORTED_MYSQL_SERIES } from "../api/mysql/versions";
+import { installMissingAptPackages } from "../scripts/lib/apt";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { saveMysqlImage, savePorpoiseImage } from "../sandbox/images";
+import { UserFacingError, runHostCommand } from "../scripts/lib/run";
+import { runTimedStep } from "../test/kit/command/terminal";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+export interface ImagePush {
+  readonly part: "porpoise" | "engine";
+  /** The reference by which the nodes pull the image. */
+  readonly image: string;
+  /**
+   * The value for Porpoise's image setting. For MySQL it is the repository, because the series is the tag.
+   */
+  readonly setting: string;
+}
+
+const SAVE = { porpoise: savePorpoiseImage, engine: saveMysqlImage } as const;
+/** Allows for half a gigabyte over a slow connection. */
+const PUSH_TIMEOUT_MS = 1_800_000;
+
+/** Lists the images to push, which is none if no registry is set. @throws UserFacingError */
+export function planImagePushes(environment: Environment, release: string): readonly ImagePush[] {
+  const registry = (environment["PORPOISE_REGISTRY"] ?? "").replace(/\/+$/, "");
+  if (registry === "") return [];
+  if (registry.includes("://"))
+    throw new UserFacingError(`PORPOISE_REGISTRY must be host/path, without https://; got ${registry}`);
+  const [porpoiseImage, mysqlRepository] = [`${registry}/porpoise:${release}`, `${registry}/mysql`];
+  const all: readonly ImagePush[] = [
+    { part: "porpoise", image: porpoiseImage, setting: porpoiseImage },
+    {
+      part: "engine",
+      image: `${mysqlRepository}:${SUPPORTED_MYSQL_SERIES.at(-1)}`,
+      setting: mysqlRepository,
+    },
+  ];
+  return all.filter(({ part }) => !environment[COMPONENT_IMAGES[part].variable]);
+}
+
+/** As in Docker, a registry on localhost may use plain HTTP. */
+export function buildSkopeoPushArgs(image: string, file: string): readonly string[] {
+  const isHere = /^(localhost|127\.[\d.]+)[:/]/.test(image);
+  const plain = isHere ? ["--dest-tls-verify=false"] : [];
+  return ["copy", ...plain, `oci-archive:${file}`, `docker://${image}`];
+}
+
+/** Builds and pushes the images, and sets their variables in `environment`. @throws with skopeo's error. */
+export async function pushImages(environment: NodeJS.ProcessEnv): Promise<void> {
+  const release = (
+    await runHostCommand("git", ["rev-parse", "--short", "HEAD"], { cwd: CHECKOUT_ROOT })
+  ).trim();
+  const pushes = planImagePushes(environment, release);
+  if (pushes.length === 0) return;
+  if (process.getuid?.() !== 0)
+    throw new UserFacingError(
+      "Building images requires root on Debian. Run sudo -E make quickstart, or set PORPOISE_IMAGE and PORPOISE_MYSQL_IMAGE.",
+    );
+  await installMissingAptPackages();
+  await runHostCommand("skopeo", ["--version"]).catch(() => {
+    throw new UserFacingError(
+      "Pushing images requires skopeo on the PATH. Install it with: apt-get install skopeo",
+    );
+  });
+  mkdirSync(join(CHECKOUT_ROOT, "dist"), { recursive: true });
+  for (const { part, image, setting } of pushes) {
+    await runTimedStep(`${image} built and pushed`, () => push(part, image));
+    environment[COMPONENT_IMAGES[part].variable] = setting;
+  }
+}
+
+async function push(part: ImagePush["part"], image: string): Promise<void> {
+  const file = join(CHECKOUT_ROOT, "dist", `${part}.tar`);
+  try {
+    await SAVE[part](file);
+    await runHostCommand("skopeo", [...buildSkopeoPushArgs(image, file)], { timeoutMs: PUSH_TIMEOUT_MS });
+  } finally {
+    rmSync(file, { force: true });
+  }
+}

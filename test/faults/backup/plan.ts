@@ -1,0 +1,89 @@
+/** Derives an incident's task, faults and timing from the run's seed and the incident number. Pure. */
+import { createSeededRandom as seeded, type RandomNumberSource } from "../../kit/random";
+import { pickRandomElement } from "../members/plan";
+import {
+  BACKUP_FAULTS,
+  getBackupFault,
+  faultAppliesToTask,
+  type BackupFaultName,
+  type BackupTaskKind,
+} from "./faults";
+
+/** A restore stops either at the end of the backup or at a later point in time. */
+export type RestoreTargetKind = "backup" | "latest" | "time" | "gtid" | "beforeGtid";
+
+export interface PlannedBackupFault {
+  readonly fault: BackupFaultName;
+  /** The start time, as a fraction of the task's usual duration. */
+  readonly at: number;
+  readonly lastsMs: number;
+  /** The fault lasts until the task finishes. */
+  readonly stays: boolean;
+  /** The seed for the fault's own random choices. */
+  readonly seed: number;
+}
+
+export interface BackupIncidentPlan {
+  readonly number: number;
+  readonly work: BackupTaskKind;
+  readonly goal: RestoreTargetKind;
+  readonly seed: number;
+  /** One fault, or two in a quarter of the incidents. */
+  readonly faults: readonly PlannedBackupFault[];
+}
+
+const WEIGHTED_TASKS: readonly BackupTaskKind[] = ["backup", "backup", "restore", "restore", "archive"];
+const WEIGHTED_TARGETS: readonly RestoreTargetKind[] = [
+  "backup",
+  "latest",
+  "latest",
+  "time",
+  "time",
+  "gtid",
+  "beforeGtid",
+];
+/** Persistent faults are rare, because a Job waits two minutes for an unavailable store. */
+const PERSISTENT_FAULT_PROBABILITY = 0.1;
+
+/** A plan does not depend on other incidents, so a run can be repeated from any incident. */
+export function planBackupIncident(seed: number, number: number, only?: BackupFaultName): BackupIncidentPlan {
+  const random = seeded(seed * 1_000_003 + number);
+  random(); // Adjacent seeds produce similar first values.
+  const works = WEIGHTED_TASKS.filter((work) => only === undefined || faultAppliesToTask(only, work));
+  const work = pickRandomElement(works, random);
+  const first = drawFault(work, random, only);
+  const second = random() < 0.25 && only === undefined ? [drawFault(work, random)] : [];
+  return {
+    number,
+    work,
+    goal: pickRandomElement(WEIGHTED_TARGETS, random),
+    seed: drawSeed(random),
+    faults: [first, ...second],
+  };
+}
+
+function drawFault(
+  work: BackupTaskKind,
+  random: RandomNumberSource,
+  only?: BackupFaultName,
+): PlannedBackupFault {
+  const candidates = (Object.keys(BACKUP_FAULTS) as BackupFaultName[]).filter((name) =>
+    faultAppliesToTask(name, work),
+  );
+  const fault = only ?? pickRandomElement(candidates, random);
+  const { isEarly = false, mayStay = false } = getBackupFault(fault);
+  const [at, lastsMs, stays] = [
+    random(),
+    Math.round(300 + random() * 4_000),
+    random() < PERSISTENT_FAULT_PROBABILITY,
+  ];
+  return {
+    fault,
+    at: isEarly ? 0 : at,
+    lastsMs,
+    stays: (mayStay && stays) || isEarly,
+    seed: drawSeed(random),
+  };
+}
+
+const drawSeed = (random: RandomNumberSource): number => Math.floor(random() * 2 ** 31);

@@ -1,0 +1,88 @@
+/**
+ * Emulates a pod for backup Jobs without Kubernetes. It has its own network and disk, and its processes exit
+ * together.
+ */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { startBackupJobProcess, type BackupJobProcess } from "../../kit/backup/backupJob";
+import { DISABLE_CLOUD_METADATA_ENV } from "../../kit/stores/servers";
+import { createVethLink, deleteVethLink, type VethLink } from "../../kit/faults/network";
+import {
+  listChildPids,
+  listDescendantPids,
+  trySendSignal,
+  readProcessArguments,
+} from "../../kit/faults/processes";
+import { PreloadShimControl } from "../members/shim";
+import { TmpfsVolume } from "./volume";
+
+export interface BackupJobPodOptions {
+  readonly cable: VethLink;
+  /** The directory for the pod's configuration, log and disk. */
+  readonly directory: string;
+  readonly megabytes: number;
+  readonly shimLibrary: string;
+  /** Path of the backup.js bundle. */
+  readonly program: string;
+}
+
+export class BackupJobPod {
+  /** The Jobs that the pod has run, oldest first. */
+  readonly jobs: BackupJobProcess[] = [];
+
+  private constructor(
+    private readonly options: BackupJobPodOptions,
+    readonly disk: TmpfsVolume,
+    readonly shim: PreloadShimControl,
+  ) {}
+
+  static async create(options: BackupJobPodOptions): Promise<BackupJobPod> {
+    const { directory, cable, megabytes, shimLibrary } = options;
+    mkdirSync(directory);
+    await createVethLink(cable);
+    const disk = await TmpfsVolume.mount(join(directory, "disk"), megabytes);
+    return new BackupJobPod(options, disk, new PreloadShimControl(shimLibrary, join(directory, "shim")));
+  }
+
+  get cable(): VethLink {
+    return this.options.cable;
+  }
+
+  start(command: string, config: object): BackupJobProcess {
+    const { directory, program } = this.options;
+    const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
+    const leading = ["nsenter", `--net=/run/netns/${this.cable.netns}`, ...namespaces];
+    const job = startBackupJobProcess(directory, command, config, {
+      leading,
+      program,
+      env: { ...DISABLE_CLOUD_METADATA_ENV, ...this.shim.env },
+    });
+    this.jobs.push(job);
+    return job;
+  }
+
+  /**
+   * Signals the pod's first process, as the kubelet does. SIGKILL kills all of the pod's processes. Returns
+   * false if nothing is running.
+   */
+  signal(name: NodeJS.Signals): boolean {
+    const [first] = listChildPids(this.jobs.at(-1)?.child.pid ?? 0);
+    return first !== undefined && trySendSignal(first, name);
+  }
+
+  /** Kills the mysqld that the Job started. Returns false if there is none. */
+  killMysqld(): boolean {
+    const isMysqld = (pid: number): boolean =>
+      readProcessArguments(pid).some((word) => word.endsWith("/usr/sbin/mysqld"));
+    const found = listDescendantPids(this.jobs.at(-1)?.child.pid ?? 0).find(isMysqld);
+    return found !== undefined && trySendSignal(found, "SIGKILL");
+  }
+
+  async close(): Promise<void> {
+    this.signal("SIGKILL");
+    await this.jobs.at(-1)?.ended;
+    await deleteVethLink(this.cable);
+    await this.disk.close();
+    this.shim.close();
+  }
+}

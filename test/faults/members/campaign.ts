@@ -1,0 +1,238 @@
+/** Derives the clusters and incidents of a run from environment variables. Pure. */
+import { createSeededRandom } from "../../kit/random";
+import type { FaultClusterShape } from "./cluster";
+import { CLUSTER_FAULTS, type ClusterFaultName } from "./faults";
+import { BACKGROUND_LOADS, type BackgroundLoadName } from "./loads";
+import {
+  adaptPlanToGroupReplication,
+  planFaultIncidents,
+  type FaultIncidentPlan,
+  type PlannedFault,
+} from "./plan";
+import { usesGroupReplication } from "./topologies";
+
+/** One cluster and its incidents. */
+export interface ClusterFaultRun {
+  readonly shape: FaultClusterShape;
+  /** The number of the cluster's first incident in the entire run, starting at 1. */
+  readonly first: number;
+  readonly incidents: readonly FaultIncidentPlan[];
+}
+
+export interface FaultCampaign {
+  /** The base name of the files in out/. Concurrent runs need different names. */
+  readonly name: string;
+  readonly seed: number;
+  /** The `make test-faults` variables that reproduce the run. */
+  readonly words: string;
+  readonly runs: readonly ClusterFaultRun[];
+  readonly largeMegabytes: number;
+  readonly idleConnections: number;
+}
+
+/** The allowed values of MEMBERS. */
+export const FAULT_CLUSTER_SHAPES: Readonly<Record<string, FaultClusterShape>> = {
+  "1": { members: 1, witness: false },
+  "2": { members: 2, witness: false },
+  "2+witness": { members: 2, witness: true },
+  "3": { members: 3, witness: false },
+  "5": { members: 5, witness: false },
+};
+
+export const countShapeMembers = ({ members, witness }: FaultClusterShape): number =>
+  members + (witness ? 1 : 0);
+export const formatClusterShape = ({ members, witness }: FaultClusterShape): string =>
+  `${members}${witness ? "+witness" : ""}`;
+
+/** Clusters are replaced because GTID sets grow with every new server UUID, and logs grow over time. */
+const MAX_INCIDENTS_PER_CLUSTER = 60;
+
+/**
+ * N and SEED of the runs in docs/figures/faults.csv that had no incidents from stalls.ts. Their commands
+ * still give the same faults.
+ */
+const RUNS_PUBLISHED_WITHOUT_STALLS: ReadonlySet<string> = new Set([
+  ...[1, 2, 3, 4, 5, 6, 7, 8].map((seed) => `N=400 SEED=${seed}`),
+  ...[26, 27, 28, 29, 31, 32, 33, 34].map((seed) => `N=100 SEED=${seed}`),
+  "N=110 SEED=9",
+  "N=28 SEED=10",
+  "N=800 SEED=20261220",
+]);
+
+/** Sixty incidents then include every kind of stall, with and without a second fault. */
+const DEFAULT_STALLS_EVERY = 3;
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Reads N, SEED, MEMBERS (a list, used round-robin), FAULT, LOAD, STALLS_EVERY, LARGE_MB, IDLE, NAME and
+ * FROM (the incident at which to resume). main.ts reads the other variables. Throws if a value is
+ * invalid.
+ */
+export function readFaultCampaign(env: Variables): FaultCampaign {
+  const seed = readInteger(env, "SEED", Date.now() % 1_000_000);
+  const count = readInteger(env, "N", 20);
+  const shapes = (env["MEMBERS"] || "3")
+    .split(",")
+    .map((name) => lookUpChoice("MEMBERS", name, FAULT_CLUSTER_SHAPES));
+  const only = env["FAULT"] ? parseChoice("FAULT", env["FAULT"], CLUSTER_FAULTS) : undefined;
+  const loads = env["LOAD"] ? [parseChoice("LOAD", env["LOAD"], BACKGROUND_LOADS)] : undefined;
+  const isGroup = usesGroupReplication(env["TOPOLOGY"]);
+  // Group Replication has no lease, and rejects the table without a key that makes replicas lag.
+  const omitsStalls = isGroup || RUNS_PUBLISHED_WITHOUT_STALLS.has(`N=${count} SEED=${seed}`);
+  const stallsEvery = readInteger(env, "STALLS_EVERY", omitsStalls ? 0 : DEFAULT_STALLS_EVERY);
+  const drawn = divideAmongClusters({ seed, count, shapes, only, loads, stallsEvery });
+  const adaptToGroup = (run: ClusterFaultRun): ClusterFaultRun => ({
+    ...run,
+    incidents: run.incidents.map(adaptPlanToGroupReplication),
+  });
+  return {
+    name: env["NAME"] || "faults",
+    seed,
+    words: formatVariables({ ...env, N: String(count), SEED: String(seed), MEMBERS: env["MEMBERS"] || "3" }),
+    runs: skipIncidentsBefore(readInteger(env, "FROM", 1), isGroup ? drawn.map(adaptToGroup) : drawn),
+    largeMegabytes: readInteger(env, "LARGE_MB", 16),
+    idleConnections: readInteger(env, "IDLE", 200),
+  };
+}
+
+type NamedFault = Pick<PlannedFault, "fault" | "on" | "lastsMs" | "deposes">;
+
+/**
+ * The fault lasts long enough for an isolated or full primary to keep its clients while the new primary
+ * serves others.
+ */
+const planLeaderFault = (fault: ClusterFaultName): NamedFault => ({
+  fault,
+  on: "leader",
+  lastsMs: 3_000,
+  deposes: true,
+});
+
+/** One fault of each kind: process, network, pod, node, disk, data and power. */
+const CI_FAULTS: readonly NamedFault[] = [
+  planLeaderFault("mysqld-sigkill"),
+  planLeaderFault("isolated"),
+  planLeaderFault("agent-sigkill"),
+  planLeaderFault("pod-frozen"),
+  planLeaderFault("node-lost"),
+  planLeaderFault("disk-full"),
+  { fault: "volume-lost", on: "follower", lastsMs: 500 },
+  { fault: "power-lost-everywhere", on: "leader", lastsMs: 500 },
+  planLeaderFault("external-acknowledger"),
+];
+
+/**
+ * Covers what Group Replication leaves to the agents: bootstrapping again, rejoining, switchover and cloning.
+ */
+const CI_GROUP_FAULTS: readonly NamedFault[] = [
+  planLeaderFault("mysqld-sigkill"),
+  { fault: "transfer", on: "leader", lastsMs: 500, deposes: true },
+  { ...planLeaderFault("isolated"), lastsMs: 20_000 },
+  { fault: "all-killed", on: "leader", lastsMs: 500 },
+  { fault: "majority-killed", on: "leader", lastsMs: 500 },
+  planLeaderFault("pod-deleted"),
+  { fault: "purged-while-away", on: "follower", lastsMs: 500 },
+  { fault: "volume-lost", on: "follower", lastsMs: 500 },
+];
+
+/**
+ * One three-member cluster with a fixed sequence of faults. `make test` injects the first `count` of them, and
+ * `make test-long` all of them.
+ */
+export function buildCiFaultCampaign({ isGroup = false, count = Infinity } = {}): FaultCampaign {
+  const faults = (isGroup ? CI_GROUP_FAULTS : CI_FAULTS).slice(0, count);
+  const incidents = faults.map((named, at): FaultIncidentPlan => {
+    const seed = at + 1;
+    return { number: seed, seed, load: "none", first: { ...named, delayMs: 300, seed } };
+  });
+  const runs = [{ shape: { members: 3, witness: false }, first: 1, incidents }];
+  return { ...readFaultCampaign({ SEED: "1" }), words: isGroup ? "ci group" : "ci", runs };
+}
+
+const REPRODUCTION_VARIABLES = [
+  "N",
+  "SEED",
+  "MEMBERS",
+  "FAULT",
+  "LOAD",
+  "STALLS_EVERY",
+  "LARGE_MB",
+  "IDLE",
+  "DISK",
+  "DATA_MB",
+  "ELECTION_MS",
+  "TOPOLOGY",
+  "DURABILITY",
+];
+const formatVariables = (env: Variables): string =>
+  REPRODUCTION_VARIABLES.flatMap((name) => (env[name] ? `${name}=${env[name]}` : [])).join(" ");
+
+interface Division {
+  readonly seed: number;
+  readonly count: number;
+  readonly shapes: readonly FaultClusterShape[];
+  readonly only?: ClusterFaultName;
+  readonly loads?: readonly BackgroundLoadName[];
+  readonly stallsEvery: number;
+}
+
+/**
+ * Spreads the incidents over as many clusters as needed, cycling through the shapes. Each has its own plan.
+ */
+function divideAmongClusters({ seed, count, shapes, only, loads, stallsEvery }: Division): ClusterFaultRun[] {
+  const clusters = Math.max(Math.ceil(count / MAX_INCIDENTS_PER_CLUSTER), Math.min(shapes.length, count));
+  const seeds = createSeededRandom(seed);
+  const runs: ClusterFaultRun[] = [];
+  let left = count;
+  for (let at = 0; at < clusters; at++) {
+    const share = Math.ceil(left / (clusters - at));
+    const shape = shapes[at % shapes.length] ?? { members: 3, witness: false };
+    const own = Math.floor(seeds() * 2 ** 31);
+    runs.push({
+      shape,
+      first: count - left + 1,
+      incidents: planFaultIncidents({
+        seed: own,
+        count: share,
+        members: countShapeMembers(shape),
+        only,
+        loads,
+        stallsEvery,
+      }),
+    });
+    left -= share;
+  }
+  return runs;
+}
+
+const skipIncidentsBefore = (from: number, runs: readonly ClusterFaultRun[]): ClusterFaultRun[] =>
+  runs.flatMap(({ first, incidents, shape }) => {
+    const left = incidents.slice(Math.max(0, from - first));
+    return left.length === 0 ? [] : [{ shape, first: Math.max(first, from), incidents: left }];
+  });
+
+function readInteger(env: Variables, name: string, fallback: number): number {
+  const text = env[name] ?? "";
+  const value = text === "" ? fallback : Number(text);
+  if (!Number.isInteger(value) || value < 0) throw new Error(`${name} is not a whole number: ${text}`);
+  return value;
+}
+
+function parseChoice<Key extends string>(
+  name: string,
+  text: string,
+  choices: Readonly<Record<Key, unknown>>,
+): Key {
+  const keys = Object.keys(choices) as Key[];
+  const found = keys.find((key) => key === text);
+  if (found === undefined) throw new Error(`${name} must be one of ${keys.join(", ")}; got ${text}`);
+  return found;
+}
+
+function lookUpChoice<T>(name: string, text: string, choices: Readonly<Record<string, T>>): T {
+  const found = choices[text];
+  if (found === undefined)
+    throw new Error(`${name} must be one of ${Object.keys(choices).join(", ")}; got ${text}`);
+  return found;
+}

@@ -1,0 +1,93 @@
+/** Client operation histories, and the Porcupine linearizability checker in checker/main.go. */
+import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
+import { join } from "node:path";
+import { TEST_CACHE_DIRECTORY } from "../../kit/process/mysqlPackage";
+
+/** The field names match those in checker/main.go. */
+export interface HistoryOperation {
+  readonly client: number;
+  readonly object: "register" | "list";
+  readonly key: number;
+  readonly kind: "read" | "write" | "cas" | "append";
+  /** The value that was written, appended or read. */
+  readonly value: string;
+  readonly expected: string;
+  readonly found: boolean;
+  /** The client received no result, so the outcome is unknown. */
+  readonly unknown: boolean;
+  /** `call` and `return` are nanoseconds on a shared monotonic clock. */
+  readonly call: number;
+  readonly return: number;
+}
+
+export interface LinearizabilityResult {
+  readonly result: "ok" | "illegal" | "unknown";
+  readonly operations: number;
+  readonly unknown: number;
+  /** The objects whose history is not linearizable, or null if there are none. */
+  readonly illegal: readonly string[] | null;
+  readonly undecided: readonly string[] | null;
+}
+
+const SOURCES = join(__dirname, "../checker");
+
+/** Builds the checker unless it is cached, and returns its path. */
+export async function buildLinearizabilityChecker(): Promise<string> {
+  const sources = readdirSync(SOURCES).filter((name) => /\.(go|mod|sum)$/.test(name));
+  const text = sources.map((name) => readFileSync(join(SOURCES, name), "utf8")).join("\0");
+  const program = join(
+    TEST_CACHE_DIRECTORY,
+    `history-checker-${createHash("sha256").update(text).digest("hex").slice(0, 12)}`,
+  );
+  if (existsSync(program)) return program;
+  mkdirSync(TEST_CACHE_DIRECTORY, { recursive: true });
+  const partial = `${program}.${process.pid}`;
+  const { code, errors } = await run("go", ["build", "-o", partial, "."], { cwd: SOURCES });
+  if (code !== 0) throw new Error(`go build in ${SOURCES}: ${errors}`);
+  renameSync(partial, program);
+  return program;
+}
+
+/**
+ * Checks whether a single copy of the data, executing operations sequentially, could produce this history.
+ */
+export async function checkLinearizability(
+  program: string,
+  history: readonly HistoryOperation[],
+  /** The directory for visualisations of violations. */
+  diagramDirectory?: string,
+): Promise<LinearizabilityResult> {
+  const input = history.map((operation) => `${JSON.stringify(operation)}\n`).join("");
+  const { code, output, errors } = await run(
+    program,
+    diagramDirectory === undefined ? [] : [diagramDirectory],
+    { input },
+  );
+  if (code !== 0) throw new Error(`the linearizability checker failed: ${errors || output}`);
+  return JSON.parse(output) as LinearizabilityResult;
+}
+
+interface ProcessResult {
+  readonly code: number | null;
+  readonly output: string;
+  readonly errors: string;
+}
+
+function run(
+  program: string,
+  args: readonly string[],
+  { input = "", cwd }: { input?: string; cwd?: string },
+): Promise<ProcessResult> {
+  return new Promise((done, failed) => {
+    const child = spawn(program, [...args], { cwd, stdio: ["pipe", "pipe", "pipe"] });
+    let [output, errors] = ["", ""];
+    child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
+    child.stderr.on("data", (chunk: Buffer) => (errors += chunk.toString()));
+    child.stdin.on("error", () => undefined); // The exit code reports the failure.
+    child.once("error", failed);
+    child.once("close", (code) => done({ code, output, errors }));
+    child.stdin.end(input);
+  });
+}

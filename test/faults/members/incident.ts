@@ -1,0 +1,363 @@
+/**
+ * Runs one incident: injects one or two faults while clients write, waits for recovery and verifies the data.
+ */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { createSeededRandom as seeded } from "../../kit/random";
+import { sleep } from "../../kit/waits";
+import { IncidentClients, appendFinalReads } from "./clients";
+import type { FaultTestCluster } from "./cluster";
+import { waitUntil } from "../../kit/faults/command";
+import { CLUSTER_FAULTS, NO_UNDO_NEEDED, TOLERATED_FOLLOWER_FAULTS, type UndoFault } from "./faults";
+import { checkLinearizability, type LinearizabilityResult } from "./history";
+import { LOST_TRANSACTION_SUFFIX, BACKGROUND_LOADS, type BackgroundLoad } from "./loads";
+import type { FaultTestMember } from "./member";
+import { countDiscardedTransactions, excludeLostWrites } from "./dataLoss";
+import {
+  faultAppliesToMember,
+  pickRandomElement,
+  type FaultIncidentPlan,
+  type SecondFaultTrigger,
+  type PlannedFault,
+} from "./plan";
+import { readMemberSnapshots, checkDataConsistency, type AcknowledgedWrites } from "./verdict";
+import { LeadershipMonitor } from "./watch";
+import { formatThrownValue } from "../../kit/errors";
+
+export interface FaultIncidentOptions {
+  readonly checker: string;
+  readonly largeMegabytes: number;
+  readonly idleConnections: number;
+  /** How long to wait for the cluster to become healthy. */
+  readonly wholeMs: number;
+  /** The directory for the checker's visualisations of non-linearizable histories. */
+  readonly pictures: string;
+  /** IDs acknowledged in earlier incidents, which must still be present. */
+  readonly earlier: readonly AcknowledgedWrites[];
+}
+
+export interface FaultIncidentResult {
+  readonly plan: FaultIncidentPlan;
+  /** The members into which faults were injected. */
+  readonly victims: readonly string[];
+  /** False if the second fault's trigger did not occur in time. */
+  readonly met: boolean;
+  /**
+   * The longest gap between acknowledged writes after the first fault, or undefined if there were no writes.
+   */
+  readonly outageMs: number | undefined;
+  readonly term: number;
+  /** The leader changed although no fault was injected into it. */
+  readonly falseFailover: boolean;
+  /** The time from the first fault until the cluster was healthy. */
+  readonly backMs: number;
+  readonly acknowledged: readonly AcknowledgedWrites[];
+  /** The number of acknowledged rows lost in a topology that permits data loss. */
+  readonly lost: number;
+  readonly history: LinearizabilityResult;
+  /** The failed checks. Empty if the incident passed. */
+  readonly wrong: readonly string[];
+}
+
+/** An incident failed before its data could be verified. */
+export class UnfinishedIncidentError extends Error {}
+
+/**
+ * How long clients keep writing at full rate after the faults. A Group Replication member rejoins only when
+ * it has caught up completely.
+ */
+const FULL_RATE_MS = { raft: 20_000, group: 2_000 };
+
+/** Group Replication keeps a primary whose disk is full, and mysqld checks for free space once a minute. */
+const getWriteResumeTimeout = (
+  { first, second }: FaultIncidentPlan,
+  { isGroup }: FaultTestCluster,
+): { limitMs?: number } =>
+  isGroup && [first.fault, second?.fault].includes("disk-full") ? { limitMs: 120_000 } : {};
+
+/** A clone starts only after the member has come back. Group Replication detects failures slowly. */
+const getTriggerTimeoutMs = (trigger: SecondFaultTrigger, { isGroup }: FaultTestCluster): number =>
+  (trigger === "clone" ? 15_000 : 3_000) + (isGroup ? 9_000 : 0);
+
+/** Runs a stage of an incident; an error names the stage. */
+async function runStage<T>(name: string, work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (cause) {
+    throw new UnfinishedIncidentError(`${name}: ${formatThrownValue(cause)}`, { cause });
+  }
+}
+
+/** Runs the plan on a healthy cluster. Throws UnfinishedIncidentError if a stage fails. */
+export async function runFaultIncident(
+  cluster: FaultTestCluster,
+  plan: FaultIncidentPlan,
+  options: FaultIncidentOptions,
+): Promise<FaultIncidentResult> {
+  const { primary: leader, term: termBefore } = await runStage(
+    "before the fault",
+    cluster.waitUntilHealthy(options.wholeMs),
+  );
+  const namedBefore = countDiscardedTransactions(cluster);
+  const watch = new LeadershipMonitor(cluster);
+  const clients = new IncidentClients(cluster, plan.number, seeded(plan.seed));
+  let load: BackgroundLoad | undefined;
+  try {
+    const wrote = (): boolean => clients.writers.every(({ acknowledged }) => acknowledged.length > 2);
+    const errors = (): string => `the writers to commit; client errors: ${JSON.stringify(clients.errors())}`;
+    await runStage("before the fault", waitUntil(errors, wrote));
+    const { largeMegabytes, idleConnections } = options;
+    const replicas = cluster.data.filter((member) => member !== leader);
+    const servers = { leader, replicas, table: "app.ids" };
+    const setting = { ...servers, incident: plan.number, largeMegabytes, idleConnections };
+    load = await runStage(`the load ${plan.load}`, BACKGROUND_LOADS[plan.load](setting));
+    const before = { leader, term: termBefore };
+    const injected = await runStage("injecting the faults", injectAll(cluster, plan, before, load.spread));
+    await runStage("releasing the load", load.release());
+    const { term } = await runStage("after the faults", waitForRecovery(clients, cluster, options.wholeMs));
+    const backMs = Math.round(performance.now() - injected.at);
+    const written = clients.acknowledged;
+    const writesResumed = (): boolean => clients.acknowledged > written + 4;
+    await runStage(
+      "after the faults",
+      waitUntil(errors, writesResumed, getWriteResumeTimeout(plan, cluster)),
+    );
+    await clients.stop();
+    await watch.stop();
+    const wrong = [...watch.wrong, ...cluster.unexpectedEnds.splice(0)];
+    const verified = await runStage(
+      "verifying the data",
+      verifyIncident({ cluster, plan, options, clients, load, namedBefore }),
+    );
+    wrong.push(...verified.wrong);
+    return {
+      plan,
+      victims: injected.victims,
+      met: injected.met,
+      outageMs: findLongestWriteGap(clients.times(), injected.at),
+      term,
+      falseFailover: term !== termBefore && mustKeepLeader(plan) && !injected.victims.includes(leader.name),
+      backMs,
+      acknowledged: verified.acknowledged,
+      lost: verified.lost,
+      history: verified.history,
+      wrong,
+    };
+  } finally {
+    await clients.stop();
+    await watch.stop();
+  }
+}
+
+/**
+ * A replica is ready once it has caught up. With five mysqlds and all clients on two cores, it may apply no
+ * faster than the clients write, so the clients slow down after a while.
+ */
+async function waitForRecovery(
+  clients: IncidentClients,
+  cluster: FaultTestCluster,
+  limitMs: number,
+): Promise<{ term: number }> {
+  const timer = setTimeout(() => clients.slowDown(), FULL_RATE_MS[cluster.isGroup ? "group" : "raft"]);
+  try {
+    return await cluster.waitUntilHealthy(limitMs);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+const mustKeepLeader = ({ first, second }: FaultIncidentPlan): boolean =>
+  second === undefined && first.on === "follower" && TOLERATED_FOLLOWER_FAULTS.has(first.fault);
+
+interface InjectedFaults {
+  /** The monotonic time of the first fault, in milliseconds. */
+  readonly at: number;
+  readonly victims: readonly string[];
+  readonly met: boolean;
+}
+
+/** The leader when the faults begin. */
+interface Leadership {
+  readonly leader: FaultTestMember;
+  readonly term: number;
+}
+
+/** `spread` multiplies the first fault's delay, for loads that take long. */
+async function injectAll(
+  cluster: FaultTestCluster,
+  { first, second }: FaultIncidentPlan,
+  { leader, term }: Leadership,
+  spread = 1,
+): Promise<InjectedFaults> {
+  await sleep(first.delayMs * spread);
+  const at = performance.now();
+  const victims: string[] = [];
+  let met = true;
+  const one = inject(cluster, first, { leader, term });
+  victims.push(one.victim.name);
+  const other = async (): Promise<void> => {
+    if (!second) return;
+    met = await waitForTrigger(cluster, second.moment, leader);
+    await sleep(second.delayMs);
+    const currentLeader = (await cluster.primary()) ?? (await findCandidate(cluster)) ?? leader;
+    const two = inject(cluster, second, { leader: currentLeader, term });
+    victims.push(two.victim.name);
+    await two.undone;
+  };
+  // Always wait for both, because a fault left in effect would affect later incidents.
+  const results = await Promise.allSettled([one.undone, other()]);
+  const failed = results.find((result) => result.status === "rejected");
+  if (failed) throw failed.reason;
+  return { at, victims, met };
+}
+
+function inject(
+  cluster: FaultTestCluster,
+  planned: PlannedFault,
+  { leader, term }: Leadership,
+): { victim: FaultTestMember; undone: Promise<void> } {
+  const random = seeded(planned.seed);
+  const eligible = cluster.members.filter((member) => faultAppliesToMember(planned.fault, member));
+  const followers = eligible.filter((member) => member !== leader);
+  const victim =
+    planned.on === "leader" || followers.length === 0 ? leader : pickRandomElement(followers, random);
+  const others = cluster.members.filter((member) => member !== victim);
+  const { lastsMs, deposes = false } = planned;
+  const undone = (async () => {
+    const undo: UndoFault = await CLUSTER_FAULTS[planned.fault]({ cluster, victim, others, lastsMs, random });
+    const over: Promise<void>[] = [];
+    if (undo !== NO_UNDO_NEEDED) over.push(sleep(lastsMs));
+    if (deposes) over.push(waitForNewerPrimary(cluster, term));
+    // Always undo the fault, so that the members can respond even if no failover happened.
+    await Promise.all(over).finally(undo);
+  })();
+  return { victim, undone };
+}
+
+/** Resolves when a primary of a newer term serves. */
+async function waitForNewerPrimary(cluster: FaultTestCluster, oldTerm: number): Promise<void> {
+  const serves = (status: MemberStatus | undefined): boolean =>
+    status?.role === "primary" && status.ready && status.term > oldTerm;
+  await waitUntil(`a primary of a term after ${oldTerm}`, async () =>
+    (await cluster.statuses()).some(serves),
+  );
+}
+
+/** Returns false if the trigger does not occur in time. */
+async function waitForTrigger(
+  cluster: FaultTestCluster,
+  trigger: SecondFaultTrigger,
+  leader: FaultTestMember,
+): Promise<boolean> {
+  if (trigger === "at once") return true;
+  const term = await cluster.highestTerm();
+  const matches = (status: MemberStatus | undefined): boolean =>
+    status !== undefined && matchesTrigger(status, trigger, term);
+  const poll = async (): Promise<boolean> => (await cluster.statuses()).some(matches);
+  return waitUntil(`${trigger} after ${leader.name}`, poll, {
+    limitMs: getTriggerTimeoutMs(trigger, cluster),
+    everyMs: cluster.isGroup ? 50 : 5,
+  }).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** The patterns include the wording of releases up to 0.3.0, whose agents SOURCE= can select. */
+const PHASES = {
+  election:
+    /requesting votes to become primary|checking whether it could be elected|group without a primary|stands for election|hears no leader; asks/,
+  drain:
+    /; applying its relay log|elected by the group|switching over to another member|applies what it had received|hands over to another member/,
+  joining: /^(joining|joins) the group/,
+  candidate: /^elected in term|requesting votes to become primary|stands for election/,
+};
+
+function matchesTrigger(status: MemberStatus, trigger: SecondFaultTrigger, term: number): boolean {
+  switch (trigger) {
+    case "at once":
+      return true;
+    case "election":
+      return status.term > term || PHASES.election.test(status.phase);
+    case "drain":
+      return PHASES.drain.test(status.phase);
+    case "rewind":
+      return status.mysqld === "rewinding" || PHASES.joining.test(status.phase);
+    case "clone":
+      return status.mysqld === "cloning";
+  }
+}
+
+/** Returns the member that is a candidate or has just won an election. */
+async function findCandidate(cluster: FaultTestCluster): Promise<FaultTestMember | undefined> {
+  const found = (await cluster.statuses()).find(
+    (status) => status !== undefined && PHASES.candidate.test(status.phase),
+  );
+  return found && cluster.member(found.name);
+}
+
+/** Measures from the last acknowledged write before `since`. */
+export function findLongestWriteGap(times: readonly number[], since: number): number | undefined {
+  const from = Math.max(0, times.filter((at) => at <= since).length - 1);
+  const gaps = times.slice(from + 1).map((at, index) => at - (times[from + index] ?? at));
+  return gaps.length === 0 ? undefined : Math.round(Math.max(...gaps));
+}
+
+interface VerificationInput {
+  readonly cluster: FaultTestCluster;
+  readonly plan: FaultIncidentPlan;
+  readonly options: FaultIncidentOptions;
+  readonly clients: IncidentClients;
+  readonly load: BackgroundLoad;
+  /** The number of transactions that events had reported as discarded before the incident. */
+  readonly namedBefore: number;
+}
+
+/** Performs the final reads, then checks the data and the history. */
+async function verifyIncident({
+  cluster,
+  plan,
+  options,
+  clients,
+  load,
+  namedBefore,
+}: VerificationInput): Promise<{
+  wrong: string[];
+  lost: number;
+  acknowledged: readonly AcknowledgedWrites[];
+  history: LinearizabilityResult;
+}> {
+  const found = await cluster.onPrimary((primary) => load.inspect(primary), options.wholeMs);
+  const wrong = found.filter((one) => !(cluster.intent.lossy && one.endsWith(LOST_TRANSACTION_SUFFIX)));
+  await cluster.onPrimary(
+    (primary) => appendFinalReads(clients.history, plan.number, primary),
+    options.wholeMs,
+  );
+  const acknowledged = clients.writers.map(({ acknowledged: seqs }, writer) => ({
+    incident: plan.number,
+    writer,
+    seqs,
+  }));
+  const all = [...options.earlier, ...acknowledged];
+  const since = Math.min(...all.map(({ incident }) => incident));
+  const [copies, history] = await Promise.all([
+    cluster.onPrimary((primary) => readMemberSnapshots(cluster, primary, since), options.wholeMs),
+    checkLinearizability(options.checker, clients.history, options.pictures),
+  ]);
+  const { rest, lost: ids } = cluster.intent.lossy ? excludeLostWrites(copies, all) : { rest: all, lost: 0 };
+  const lost = ids + found.length - wrong.length;
+  const reported = cluster.intent.lossy ? countDiscardedTransactions(cluster) - namedBefore : 0;
+  if (lost > reported)
+    wrong.push(`more acknowledged commits were lost (${lost}) than events reported (${reported})`);
+  wrong.push(...checkDataConsistency(copies, rest));
+  // After reported data loss the history cannot be linearizable, because clients had seen the lost commits.
+  if (history.result !== "ok" && reported === 0) {
+    const lines = clients.history.map((operation) => `${JSON.stringify(operation)}\n`);
+    writeFileSync(join(options.pictures, "history.jsonl"), lines.join(""));
+    wrong.push(
+      `history ${history.result}: ${[...(history.illegal ?? []), ...(history.undecided ?? [])].join(", ")}`,
+    );
+  }
+  return { wrong, lost, acknowledged: rest.filter(({ incident }) => incident === plan.number), history };
+}

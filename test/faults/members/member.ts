@@ -1,0 +1,321 @@
+/** Emulates a pod's network, disk and processes without Kubernetes. The harness acts as the kubelet. */
+import { spawn, type ChildProcess } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import {
+  closeSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  statfsSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { rm } from "node:fs/promises";
+import * as http from "node:http";
+import { join } from "node:path";
+import { createConnection, type Connection } from "mysql2/promise";
+import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import type { MysqlPodProcess } from "../../../sandbox/faults";
+import { freezeInCgroup } from "../../kit/faults/cgroupFreezer";
+import { TEST_MYSQL_ACCOUNTS } from "../../kit/process/cluster";
+import { Ext4Volume } from "../../kit/faults/ext4Volume";
+import { runHostCommand, waitUntil } from "../../kit/faults/command";
+import type { VethLink } from "../../kit/faults/network";
+import {
+  listChildPids,
+  listDescendantPids,
+  trySendSignal,
+  readProcessArguments,
+} from "../../kit/faults/processes";
+import { PreloadShimControl } from "./shim";
+
+export type SqlResultRow = Record<string, unknown>;
+
+/** tmpfs, or ext4 in a file on the host's disk or in memory. Only ext4 can lose unflushed writes. */
+export type DataVolumeBacking = "memory" | "loop" | "memory-loop";
+
+export interface FaultTestMemberOptions {
+  readonly name: string;
+  readonly witness: boolean;
+  readonly cable: VethLink;
+  /** Contains the member's data (a separate file system), run directory and log. */
+  readonly directory: string;
+  readonly shimLibrary: string;
+  readonly dataMegabytes: number;
+  /** Whether the data volume is backed by memory or by a file on the host's disk. */
+  readonly disk: DataVolumeBacking;
+  /** The image's Node.js binary and the supervisor bundle. */
+  readonly command: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  /** Called when PID 1 exits without a request from the harness. */
+  readonly onUnexpectedEnd: (how: string) => void;
+}
+
+const FILLER = ".fill";
+const COMMAND_SUFFIXES: Readonly<Record<MysqlPodProcess, string>> = {
+  mysqld: "/usr/sbin/mysqld",
+  agent: "/agent.js",
+  supervisor: "/supervisor.js",
+};
+
+export class FaultTestMember {
+  readonly name: string;
+  readonly witness: boolean;
+  readonly cable: VethLink;
+  readonly data: string;
+  readonly run: string;
+  readonly log: string;
+  readonly shim: PreloadShimControl;
+  /** The file that overrides the kernel's boot ID. Until it exists, the member sees the host's ID. */
+  private readonly bootId: string;
+  private readonly imageDirectory: string;
+  private volume: Ext4Volume | undefined;
+  private wrapper: ChildProcess | undefined;
+  /** Ends each freeze that is in effect. */
+  private readonly thaws: (() => void)[] = [];
+  private isExitExpected = false;
+
+  private constructor(private readonly options: FaultTestMemberOptions) {
+    this.name = options.name;
+    this.witness = options.witness;
+    this.cable = options.cable;
+    this.data = join(options.directory, "data");
+    this.run = join(options.directory, "run");
+    this.log = join(options.directory, "log");
+    this.imageDirectory = join(options.directory, options.disk === "memory-loop" ? "disk" : "");
+    this.bootId = join(options.directory, "boot_id");
+    for (const directory of [this.data, this.run]) mkdirSync(directory, { recursive: true });
+    this.shim = new PreloadShimControl(options.shimLibrary, join(options.directory, "shim"));
+  }
+
+  /** Creates the member with its own file system, which returns a real ENOSPC when full. */
+  static async create(options: FaultTestMemberOptions): Promise<FaultTestMember> {
+    const member = new FaultTestMember(options);
+    const size = `${options.dataMegabytes}M`;
+    if (options.disk === "memory")
+      await runHostCommand("mount", ["-t", "tmpfs", "-o", `size=${size}`, "none", member.data]);
+    else {
+      if (options.disk === "memory-loop") {
+        mkdirSync(member.imageDirectory);
+        await runHostCommand("mount", ["-t", "tmpfs", "none", member.imageDirectory]);
+      }
+      const image = join(member.imageDirectory, "disk.img");
+      member.volume = await Ext4Volume.create(image, member.data, options.dataMegabytes);
+    }
+    return member;
+  }
+
+  get host(): string {
+    return this.cable.ip;
+  }
+
+  /** Starts PID 1 in new namespaces. As in a container, the other processes exit with it. */
+  start(): void {
+    const { options } = this;
+    const out = openSync(this.log, "a");
+    const net = [`--net=/run/netns/${this.cable.netns}`];
+    const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
+    const child = spawn(
+      "nsenter",
+      [...net, ...namespaces, ...this.buildBootIdWrapper(), ...options.command],
+      {
+        env: { PATH: process.env["PATH"], ...options.env, ...this.shim.env },
+        stdio: ["ignore", out, out],
+      },
+    );
+    closeSync(out);
+    this.wrapper = child;
+    this.isExitExpected = false;
+    child.once("exit", (code, signal) => {
+      if (this.wrapper !== child) return;
+      this.wrapper = undefined;
+      this.thaw();
+      if (!this.isExitExpected) options.onUnexpectedEnd(signal ?? `code ${code}`);
+    });
+  }
+
+  /** Discards the volume's unflushed writes and kills the pod. */
+  async losePower(): Promise<void> {
+    if (this.volume === undefined) throw new Error("a tmpfs volume cannot lose unflushed writes");
+    await this.volume.cutPower();
+    await this.kill();
+  }
+
+  /** Mounts what survived the power loss, and changes the boot ID. */
+  async reboot(): Promise<void> {
+    await this.volume?.remount();
+    writeFileSync(this.bootId, `${randomUUID()}\n`);
+  }
+
+  private buildBootIdWrapper(): string[] {
+    const shown = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"';
+    return existsSync(this.bootId) ? ["sh", "-c", shown, this.bootId] : [];
+  }
+
+  get isRunning(): boolean {
+    return this.wrapper !== undefined;
+  }
+
+  /** Returns the pod's PIDs in the harness's namespace, PID 1 first, or none if the pod is not running. */
+  pids(): number[] {
+    const wrapper = this.wrapper?.pid;
+    return wrapper === undefined
+      ? []
+      : listChildPids(wrapper).flatMap((pid) => [pid, ...listDescendantPids(pid)]);
+  }
+
+  pid(kind: MysqlPodProcess): number | undefined {
+    return this.pids().find((pid) =>
+      readProcessArguments(pid).some((word) => word.endsWith(COMMAND_SUFFIXES[kind])),
+    );
+  }
+
+  /** Returns false if the process does not exist. A caller that terminates PID 1 must restart the pod. */
+  signal(kind: MysqlPodProcess, signal: NodeJS.Signals): boolean {
+    const pid = this.pid(kind);
+    if (kind === "supervisor" && (signal === "SIGKILL" || signal === "SIGTERM")) this.isExitExpected = true;
+    return pid !== undefined && trySendSignal(pid, signal);
+  }
+
+  /** Freezes one process, or by default the entire pod. Returns a function that ends this freeze. */
+  freeze(kind?: MysqlPodProcess): () => void {
+    const thaw = freezeInCgroup(kind === undefined ? this.pids() : [this.pid(kind) ?? []].flat());
+    this.thaws.push(thaw);
+    return thaw;
+  }
+
+  private thaw(): void {
+    for (const thaw of this.thaws.splice(0)) thaw();
+  }
+
+  /** Kills PID 1, and with it the pod's other processes. Resolves when the pod has exited. */
+  async kill(): Promise<void> {
+    if (!this.isRunning) return;
+    this.signal("supervisor", "SIGKILL");
+    await this.waitForExit();
+  }
+
+  async waitForExit(limitMs = 60_000): Promise<void> {
+    await waitUntil(`${this.name} to exit`, () => !this.isRunning, { limitMs, everyMs: 10 });
+  }
+
+  /** Returns the agent's status. Throws if the agent does not respond in time. */
+  async status(timeoutMs = 700): Promise<MemberStatus> {
+    const { status, body } = await get(this.host, "/status", timeoutMs);
+    if (status !== 200) throw new Error(`${this.name} returned HTTP ${status}`);
+    return JSON.parse(body) as MemberStatus;
+  }
+
+  /** Whether a proxy would send the primary's clients here. */
+  async servesPrimary(timeoutMs = 500): Promise<boolean> {
+    return (await get(this.host, "/primary", timeoutMs)).status === 200;
+  }
+
+  /** Runs a statement over the socket with the agent's account, which works in any server state. */
+  async sql(statement: string, timeoutMs = 60_000): Promise<SqlResultRow[]> {
+    const connection = await this.connectAsAgent();
+    try {
+      const [rows] = await connection.query({ sql: statement, timeout: timeoutMs });
+      return Array.isArray(rows) ? (rows as SqlResultRow[]) : [];
+    } finally {
+      connection.destroy();
+    }
+  }
+
+  async connectAsAgent(): Promise<Connection> {
+    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+    const socketPath = join(this.run, "mysqld.sock");
+    const connection = await createConnection({ socketPath, user, password, connectTimeout: 10_000 });
+    connection.on("error", () => undefined);
+    return connection;
+  }
+
+  /** Connects as the application over TCP, with TLS by default. */
+  async connect(connectTimeout = 500, tls = true): Promise<Connection> {
+    const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
+    const where = { host: this.host, port: MYSQL_PORT, connectTimeout };
+    const ssl = tls ? { ssl: { rejectUnauthorized: false } } : {};
+    const connection = await createConnection({ ...where, ...ssl, user, password, database });
+    connection.on("error", () => undefined);
+    return connection;
+  }
+
+  /**
+   * Leaves only `leaveBytes` free, by shrinking a tmpfs volume or filling a disk. Larger writes get ENOSPC.
+   */
+  async fillVolume(leaveBytes: number): Promise<void> {
+    if (this.volume !== undefined) return this.allocate(leaveBytes);
+    for (let tries = 1; ; tries++) {
+      const { blocks, bfree, bsize } = statfsSync(this.data);
+      const used = (Number(blocks) - Number(bfree)) * Number(bsize);
+      try {
+        return await this.resize(`${Math.ceil((used + leaveBytes * tries) / 1024)}k`);
+      } catch (cause) {
+        if (tries === 5) throw cause; // Otherwise retry, because more data was written in the meantime.
+      }
+    }
+  }
+
+  async restoreFreeSpace(): Promise<void> {
+    if (this.volume !== undefined) await rm(join(this.data, FILLER), { force: true });
+    else await this.resize(`${this.options.dataMegabytes}M`);
+  }
+
+  private async allocate(leaveBytes: number): Promise<void> {
+    const { bavail, bsize } = statfsSync(this.data);
+    const bytes = Number(bavail) * Number(bsize) - leaveBytes;
+    if (bytes > 0) await runHostCommand("fallocate", ["-l", String(bytes), join(this.data, FILLER)]);
+  }
+
+  private async resize(size: string): Promise<void> {
+    await runHostCommand("mount", ["-o", `remount,size=${size}`, this.data]);
+  }
+
+  /** Deletes all data, as if the volume had been replaced. */
+  async wipe(): Promise<void> {
+    for (const name of readdirSync(this.data))
+      await rm(join(this.data, name), { recursive: true, force: true });
+  }
+
+  /** Keeps only the previous incident's log, to bound its size. */
+  rotateLog(): void {
+    if (!existsSync(this.log)) return;
+    copyFileSync(this.log, `${this.log}.before`);
+    truncateSync(this.log);
+  }
+
+  /** Releases the member's resources at the end of a run. */
+  async destroy(): Promise<void> {
+    this.thaw();
+    await this.kill();
+    await runHostCommand("umount", ["-l", this.data]);
+    if (this.options.disk === "memory-loop") await runHostCommand("umount", ["-l", this.imageDirectory]);
+    this.shim.close();
+  }
+}
+
+/** Each member has its own network namespace, so it uses the same ports as a real pod. */
+export const MEMBER_POD_PORTS = { agent: AGENT_PORT, health: AGENT_HEALTH_PORT, mysql: MYSQL_PORT };
+
+function get(host: string, path: string, timeout: number): Promise<{ status: number; body: string }> {
+  return new Promise((resolve, reject) => {
+    const request = http.get({ host, port: AGENT_HEALTH_PORT, path, agent: false }, (response) => {
+      let body = "";
+      response.setEncoding("utf8");
+      response.on("data", (chunk: string) => (body += chunk));
+      response.on("end", () => {
+        clearTimeout(timer);
+        resolve({ status: response.statusCode ?? 0, body });
+      });
+      response.on("error", reject);
+    });
+    const timer = setTimeout(() => request.destroy(new Error(`${host} did not respond`)), timeout);
+    request.on("error", (error) => {
+      clearTimeout(timer);
+      reject(error);
+    });
+  });
+}

@@ -1,0 +1,176 @@
+/** Derives a run's faults, their targets and their timing from its seed. Pure. */
+import { createSeededRandom as seeded, type RandomNumberSource } from "../../kit/random";
+import {
+  CLUSTER_FAULTS,
+  FAULTS_REQUIRING_MYSQLD,
+  FAULTS_REQUIRING_PEERS,
+  EXPLICIT_ONLY_FAULTS,
+  type ClusterFaultName,
+} from "./faults";
+import { BACKGROUND_LOADS, EXPLICIT_ONLY_LOADS, type BackgroundLoadName } from "./loads";
+import type { FaultIncidentPlan, PlannedFault, SecondFault, SecondFaultTrigger } from "./planTypes";
+import { planStallIncident } from "./stalls";
+
+export type * from "./planTypes";
+
+export interface FaultPlanOptions {
+  readonly seed: number;
+  readonly count: number;
+  /** The number of members, including the witness. */
+  readonly members: number;
+  /** Restricts the run to one fault. Defaults to all faults that the cluster's size allows. */
+  readonly only?: ClusterFaultName;
+  /**
+   * Gives every incident one of these loads. By default, about a third of the incidents have a random load.
+   */
+  readonly loads?: readonly BackgroundLoadName[];
+  /** Replaces every nth incident with one from stalls.ts, and leaves the others as they are. Defaults to none. */
+  readonly stallsEvery?: number;
+}
+
+/** Relative frequencies. Faults that are not listed have a weight of 1. */
+const WEIGHTS: Partial<Record<ClusterFaultName, number>> = {
+  "mysqld-sigkill": 4,
+  "pod-killed": 3,
+  "pod-frozen": 2,
+  "node-lost": 3,
+  isolated: 3,
+  split: 2,
+  "pod-deleted": 2,
+  transfer: 2,
+};
+
+/**
+ * This fault has fixed positions, so that every long run includes it and a seed keeps its other incidents.
+ */
+const EXTERNAL_ACKNOWLEDGER_EVERY = 20;
+
+const withExternalAcknowledger = ({ number, seed, first }: FaultIncidentPlan): FaultIncidentPlan => ({
+  number,
+  seed,
+  load: "none",
+  first: { ...first, fault: "external-acknowledger", on: "leader", deposes: true },
+});
+
+/** Plans a run. The same options give the same list, and a shorter list is a prefix of a longer one. */
+export function planFaultIncidents({
+  seed,
+  count,
+  members,
+  only,
+  loads,
+  stallsEvery = 0,
+}: FaultPlanOptions): FaultIncidentPlan[] {
+  const random = seeded(seed);
+  const allowed = (Object.keys(CLUSTER_FAULTS) as ClusterFaultName[]).filter(
+    (name) => !EXPLICIT_ONLY_FAULTS.has(name) && (members > 1 || !FAULTS_REQUIRING_PEERS.has(name)),
+  );
+  const faults = only === undefined ? allowed : [only];
+  const busy = (Object.keys(BACKGROUND_LOADS) as BackgroundLoadName[]).filter(
+    (name) => name !== "none" && !EXPLICIT_ONLY_LOADS.has(name),
+  );
+  return Array.from({ length: count }, (_, at) => {
+    const load = loads
+      ? pickRandomElement(loads, random)
+      : random() < 0.3
+        ? pickRandomElement(busy, random)
+        : "none";
+    const any = drawFault(faults, random);
+    const second = random() < 0.3 && only === undefined ? drawSecondFault(faults, random) : undefined;
+    const first = second === undefined ? any : chooseTriggeringFault(second.moment, any, faults);
+    const drawn = { number: at + 1, seed: drawSeed(random), load, first, second };
+    if (only !== undefined || loads !== undefined || members <= 2) return drawn;
+    if (drawn.number % EXTERNAL_ACKNOWLEDGER_EVERY === 0) return withExternalAcknowledger(drawn);
+    const isStall = stallsEvery > 0 && drawn.number % stallsEvery === 0;
+    return isStall ? planStallIncident(drawn, seed + drawn.number / stallsEvery) : drawn;
+  });
+}
+
+/** The first faults that cause each trigger. Most faults cause neither a rewind nor a clone. */
+const CAUSES: Readonly<
+  Record<
+    Exclude<SecondFaultTrigger, "at once">,
+    { readonly faults: readonly ClusterFaultName[]; readonly on: FaultTargetRole }
+  >
+> = {
+  election: { faults: ["mysqld-sigkill", "pod-killed", "isolated", "node-lost"], on: "leader" },
+  drain: { faults: ["mysqld-sigkill", "pod-killed", "transfer"], on: "leader" },
+  rewind: { faults: ["mysqld-sigkill", "pod-killed"], on: "leader" },
+  clone: { faults: ["volume-lost", "purged-while-away"], on: "follower" },
+};
+
+function chooseTriggeringFault(
+  moment: SecondFaultTrigger,
+  first: PlannedFault,
+  allowed: readonly ClusterFaultName[],
+): PlannedFault {
+  if (moment === "at once") return first;
+  const { faults, on } = CAUSES[moment];
+  const candidates = faults.filter((name) => allowed.includes(name));
+  return candidates.length === 0
+    ? first
+    : { ...first, fault: pickRandomElement(candidates, seeded(first.seed)), on };
+}
+
+function drawFault(faults: readonly ClusterFaultName[], random: RandomNumberSource): PlannedFault {
+  const fault = pickWeightedFault(faults, random);
+  // Faults on the leader reveal the most bugs.
+  const on = random() < 0.65 ? "leader" : "follower";
+  const lastsMs = random() < 0.3 ? between(50, 700, random) : between(800, 3_000, random);
+  return { fault, on, delayMs: between(0, 800, random), lastsMs, seed: drawSeed(random) };
+}
+
+function drawSecondFault(faults: readonly ClusterFaultName[], random: RandomNumberSource): SecondFault {
+  const moment = pickRandomElement(["at once", "election", "drain", "rewind", "clone"] as const, random);
+  const short = random() < 0.6;
+  return { ...drawFault(faults, random), delayMs: between(0, short ? 100 : 1_500, random), moment };
+}
+
+export const faultAppliesToMember = (
+  fault: ClusterFaultName,
+  member: { readonly witness: boolean },
+): boolean => !member.witness || !FAULTS_REQUIRING_MYSQLD.has(fault);
+
+function pickWeightedFault(
+  faults: readonly ClusterFaultName[],
+  random: RandomNumberSource,
+): ClusterFaultName {
+  const total = faults.reduce((sum, name) => sum + (WEIGHTS[name] ?? 1), 0);
+  let left = random() * total;
+  for (const name of faults) {
+    left -= WEIGHTS[name] ?? 1;
+    if (left < 0) return name;
+  }
+  return faults[0] ?? "mysqld-sigkill";
+}
+
+export function pickRandomElement<T>(from: readonly T[], random: RandomNumberSource): T {
+  const found = from[Math.floor(random() * from.length)];
+  if (found === undefined) throw new Error("nothing to choose from");
+  return found;
+}
+
+const between = (low: number, high: number, random: RandomNumberSource): number =>
+  Math.round(low + random() * (high - low));
+const drawSeed = (random: RandomNumberSource): number => Math.floor(random() * 2 ** 31);
+
+/** Group Replication expels a member after five seconds, so faults must last both less and more than that. */
+const tripleDuration = <T extends PlannedFault>(fault: T): T => ({ ...fault, lastsMs: 3 * fault.lastsMs });
+
+/**
+ * A group that loses its majority together with a volume needs manual recovery. A lost volume is therefore
+ * combined with a second fault only once the replacement is cloning.
+ */
+export function adaptPlanToGroupReplication({
+  first,
+  second,
+  ...plan
+}: FaultIncidentPlan): FaultIncidentPlan {
+  const needsManualRecovery =
+    second?.fault === "volume-lost" || (first.fault === "volume-lost" && second?.moment !== "clone");
+  return {
+    ...plan,
+    first: tripleDuration(first),
+    second: second && !needsManualRecovery ? tripleDuration(second) : undefined,
+  };
+}

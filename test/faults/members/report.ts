@@ -1,0 +1,122 @@
+/** Formats and writes the results of a fault run. */
+import {
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkResultRow,
+} from "../../kit/command/result";
+import { formatTextTable } from "../../kit/command/terminal";
+import type { FaultIncidentResult } from "./incident";
+import type { PlannedFault } from "./plan";
+
+export const formatFaultRunHeader = (seed: number, total: number): string =>
+  `${total} incidents, seed ${seed}`;
+
+const COLUMNS = [5, 10, 58, 16, 10, 10, 17] as const;
+
+/** The columns are number, cluster, faults, targets, outage, term, recovery time and result. */
+export function formatIncidentLine(incident: FaultIncidentResult, number: number, shape: string): string {
+  const { victims, outageMs, term, backMs, wrong, met, falseFailover, lost } = incident;
+  const cells = [
+    String(number),
+    shape,
+    `${describeIncidentFaults(incident)}${met ? "" : " (trigger missed)"}`,
+    victims.join(" "),
+    outageMs === undefined ? "-" : `${outageMs} ms`,
+    `term ${term}${falseFailover ? "!" : ""}`,
+    `recovery ${(backMs / 1000).toFixed(1)} s`,
+  ];
+  const line = cells.map((cell, at) => cell.padEnd(COLUMNS[at] ?? 0)).join(" ");
+  const good = lost === 0 ? "passed" : `passed, lost rows reported in events: ${lost}`;
+  return `${line} ${wrong.length === 0 ? good : `FAILED: ${wrong.join("; ")}`}`;
+}
+
+const faultText = ({ fault, on }: PlannedFault): string => `${fault}@${on}`;
+
+/** The format is stored in the fault ledger. */
+export function describeIncidentFaults({
+  plan: { first, second, load },
+}: Pick<FaultIncidentResult, "plan">): string {
+  const then = second ? ` + ${faultText(second)} at ${second.moment.replace("at ", "")}` : "";
+  return `${faultText(first)}${then}${load === "none" ? "" : ` under ${load}`}`;
+}
+
+export interface IncidentTimings {
+  /** The result of `describeIncidentFaults`. */
+  readonly name: string;
+  readonly outageMs: number | undefined;
+  readonly backMs: number | undefined;
+}
+
+/** Each single fault has its own row, regardless of load. All double faults share one row. */
+const rowName = ({ name }: IncidentTimings): string =>
+  name.includes(" + ") ? "two faults" : name.replace(/ under .*/, "");
+
+/** Summarises outages and recovery times by fault. The row names are keys in the published results. */
+export function summariseIncidentTimings(outcomes: readonly IncidentTimings[]): BenchmarkResultRow[] {
+  const names = [...new Set(outcomes.map(rowName)), "all"].sort();
+  return names.flatMap((name) => {
+    const own = outcomes.filter((one) => name === "all" || rowName(one) === name);
+    const outages = own.flatMap(({ outageMs }) => outageMs ?? []);
+    const recoveryTimes = own.flatMap(({ backMs }) => backMs ?? []);
+    return [
+      ...summariseMeasurements(`${name}: outage`, "ms", outages),
+      ...summariseMeasurements(`${name}: whole after`, "ms", recoveryTimes),
+    ];
+  });
+}
+
+/** Formats the outage rows from `summariseIncidentTimings`. */
+export const formatOutageTable = (rows: readonly BenchmarkResultRow[]): string =>
+  formatTextTable(
+    ["fault", "n", "p50 ms", "max ms"],
+    rows
+      .filter((each) => each.row.endsWith(": outage"))
+      .map((each) => [each.row.replace(": outage", ""), String(each.n), String(each.p50), String(each.max)]),
+    [1, 2, 3],
+  ).join("\n");
+
+/** Returns a line of out/<name>.jsonl, with enough detail to describe and reproduce the incident. */
+export function serialiseIncident(incident: FaultIncidentResult, number: number, shape: string): string {
+  const { plan, victims, met, outageMs, term, falseFailover, backMs, lost, history, wrong } = incident;
+  const { operations, unknown, result } = history;
+  const results = {
+    outageMs,
+    term,
+    falseFailover,
+    backMs,
+    lost,
+    wrong,
+    history: { operations, unknown, result },
+  };
+  return `${JSON.stringify({ number, shape, plan, victims, met, ...results })}\n`;
+}
+
+/** Prints the summary and writes out/<name>.json. */
+export function reportFaultRun(run: {
+  name: string;
+  seed: number;
+  incidents: readonly FaultIncidentResult[];
+  total: number;
+}): void {
+  const { name: runName, seed, incidents, total } = run;
+  const rows = summariseIncidentTimings(
+    incidents.map((incident) => ({ ...incident, name: describeIncidentFaults(incident) })),
+  );
+  console.log(`\n${formatOutageTable(rows)}`);
+  const faults = incidents.reduce((sum, { plan }) => sum + (plan.second ? 2 : 1), 0);
+  const bad = incidents.filter(({ wrong }) => wrong.length > 0).length + (incidents.length < total ? 1 : 0);
+  const wrong = incidents.flatMap((incident) => incident.wrong);
+  const path = writeBenchmarkResult({
+    name: runName,
+    seed,
+    rows,
+    lost: wrong.filter((text) => /acknowledged/.test(text)).length,
+    divergent: wrong.filter((text) => /checksum|errant GTIDs|is missing GTIDs/.test(text)).length,
+    falseFailovers: incidents.filter(({ falseFailover }) => falseFailover).length,
+    faults,
+  });
+  const operations = incidents.reduce((sum, { history }) => sum + history.operations, 0);
+  console.log(
+    `${incidents.length} of ${total} incidents, ${faults} faults, ${operations} operations checked; ${bad === 0 ? "all checks passed" : "FAILED"}; ${path}`,
+  );
+}

@@ -1,0 +1,182 @@
+/** Runs the incidents of all clusters, and saves diagnostics on failure. */
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describeCurrentCommit, TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
+import { KEYS_PER_INCIDENT, CLIENT_SCHEMA_SQL } from "./clients";
+import { FaultTestCluster, type FaultHarnessSettings } from "./cluster";
+import { waitUntil } from "../../kit/faults/command";
+import { UnfinishedIncidentError, runFaultIncident, type FaultIncidentResult } from "./incident";
+import { saveIncidentDiagnostics } from "./diagnostics";
+import { POWER_FAULTS } from "./faults";
+import { LOAD_SCHEMA_SQL } from "./loads";
+import { buildFaultLedgerEntry, appendToFaultLedger, buildUnfinishedLedgerEntry } from "./ledger";
+import { reportFaultRun, formatFaultRunHeader, formatIncidentLine, serialiseIncident } from "./report";
+import { formatClusterShape, type ClusterFaultRun, type FaultCampaign } from "./campaign";
+import type { AcknowledgedWrites } from "./verdict";
+
+/** The IDs written in this many previous incidents must still be present. */
+const RETAINED_INCIDENTS = 5;
+/**
+ * Old binary logs and discarded transactions are deleted after this many incidents, once all members have
+ * caught up.
+ */
+const CLEAN_EVERY = 10;
+/** A busy machine needs 90 s to recover from a power loss. Exceeding this timeout indicates a bug. */
+const RECOVERY_TIMEOUT_MS = 300_000;
+/** A member that receives a large transaction again writes it three times, on a shared disk. */
+const RECOVERY_MS_PER_MEGABYTE = 500;
+
+/** Returns false if an incident failed. */
+export async function runFaultCampaign(
+  shared: FaultHarnessSettings,
+  { name, seed, words, runs, ...sizes }: FaultCampaign,
+  checker: string,
+): Promise<boolean> {
+  const incidents: FaultIncidentResult[] = [];
+  const total = runs.reduce((sum, run) => sum + run.incidents.length, 0);
+  console.log(formatFaultRunHeader(seed, total));
+  const failure = join(TEST_OUTPUT_DIRECTORY, `${name}-failure`);
+  rmSync(failure, { recursive: true, force: true });
+  mkdirSync(TEST_OUTPUT_DIRECTORY, { recursive: true });
+  const records = join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`);
+  writeFileSync(records, "");
+  for (const [number, run] of runs.entries()) {
+    const cutsPower = run.incidents.some(({ first }) => POWER_FAULTS.has(first.fault));
+    const disk = cutsPower && shared.disk === "memory" ? "memory-loop" : shared.disk;
+    const cluster = await FaultTestCluster.create({ ...shared, disk }, number, run.shape);
+    try {
+      await cluster.start().catch(async (cause: unknown) => {
+        await saveIncidentDiagnostics(cluster, {
+          plan: run.incidents[0],
+          wrong: [String(cause)],
+          to: failure,
+        });
+        throw cause;
+      });
+      const done = await runClusterIncidents(cluster, run, {
+        ...sizes,
+        checker,
+        before: run.first - 1,
+        failure,
+        records,
+        words,
+      });
+      if (cutsPower) console.log(summariseRejoins(cluster.events()));
+      incidents.push(...done.incidents);
+      if (!done.good) {
+        reportFaultRun({ name, seed, incidents, total });
+        return false;
+      }
+    } finally {
+      await cluster.close();
+    }
+  }
+  reportFaultRun({ name, seed, incidents, total });
+  return true;
+}
+
+/** Counts how the members rejoined after power cuts, and lists why any of them needed a clone. */
+function summariseRejoins(events: readonly string[]): string {
+  const select = (reason: string): string[] => events.filter((line) => line.includes(`"${reason}"`));
+  const counts = `recoveries after a power loss: ${select("RecoveredAfterPowerLoss").length}; clones: ${select("Cloned").length}`;
+  return [counts, ...select("PowerLossRecoveryFailed")].join("\n");
+}
+
+interface ClusterRunOptions {
+  readonly largeMegabytes: number;
+  readonly idleConnections: number;
+  readonly checker: string;
+  /** The number of incidents on earlier clusters. */
+  readonly before: number;
+  /** The directory for the diagnostics of a failed incident. */
+  readonly failure: string;
+  /** The file to which a line is appended for each incident. */
+  readonly records: string;
+  /** The `make test-faults` variables that reproduce the run. */
+  readonly words: string;
+}
+
+async function runClusterIncidents(
+  cluster: FaultTestCluster,
+  { incidents: plans, shape }: ClusterFaultRun,
+  { before, failure, records, words, ...sizes }: ClusterRunOptions,
+): Promise<{ good: boolean; incidents: FaultIncidentResult[] }> {
+  await createTables(cluster);
+  const wholeMs = RECOVERY_TIMEOUT_MS + RECOVERY_MS_PER_MEGABYTE * sizes.largeMegabytes;
+  const describeOrigin = (n: number) => ({
+    run: words,
+    n,
+    commit: describeCurrentCommit(),
+    cluster: formatClusterShape(shape),
+  });
+  const incidents: FaultIncidentResult[] = [];
+  let earlier: AcknowledgedWrites[] = [];
+  for (const plan of plans) {
+    const options = { ...sizes, wholeMs, pictures: cluster.directory, earlier };
+    try {
+      const incident = await runFaultIncident(cluster, plan, options);
+      incidents.push(incident);
+      const n = before + incidents.length;
+      console.log(formatIncidentLine(incident, n, formatClusterShape(shape)));
+      appendFileSync(records, serialiseIncident(incident, n, formatClusterShape(shape)));
+      if (process.env["LEDGER"]) appendToFaultLedger([buildFaultLedgerEntry(incident, describeOrigin(n))]);
+      if (process.env["KEEP"])
+        await saveIncidentDiagnostics(cluster, {
+          plan,
+          wrong: [],
+          to: join(TEST_OUTPUT_DIRECTORY, "faults-kept", String(plan.number)),
+        });
+      if (incident.wrong.length > 0) {
+        await saveIncidentDiagnostics(cluster, { plan, wrong: incident.wrong, to: failure });
+        return { good: false, incidents };
+      }
+      earlier = [...earlier, ...incident.acknowledged].filter(
+        ({ incident: n }) => n > plan.number - RETAINED_INCIDENTS,
+      );
+      await pruneOldIncidents(cluster, plan.number);
+    } catch (cause) {
+      const text =
+        cause instanceof UnfinishedIncidentError ? cause.message : String((cause as Error).stack ?? cause);
+      const n = before + incidents.length + 1;
+      console.log(`${n} ${formatClusterShape(shape)} FAILED: ${text}`);
+      if (process.env["LEDGER"])
+        appendToFaultLedger([buildUnfinishedLedgerEntry(plan, describeOrigin(n), text)]);
+      await saveIncidentDiagnostics(cluster, { plan, wrong: [text], to: failure });
+      return { good: false, incidents };
+    }
+  }
+  return { good: true, incidents };
+}
+
+async function createTables(cluster: FaultTestCluster): Promise<void> {
+  await cluster.onPrimary(async (primary) => {
+    // The application's account and database are created after the first primary becomes writable.
+    const hasAccount = async (): Promise<boolean> =>
+      (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
+    await waitUntil("the application's database", hasAccount);
+    for (const statement of [...CLIENT_SCHEMA_SQL, ...LOAD_SCHEMA_SQL]) await primary.sql(statement);
+  });
+}
+
+/** Removes the rows, logs and discarded transactions of old incidents. */
+async function pruneOldIncidents(cluster: FaultTestCluster, number: number): Promise<void> {
+  const oldest = number - RETAINED_INCIDENTS + 1;
+  const statements = [
+    `DELETE FROM app.ids WHERE incident < ${oldest}`,
+    `DELETE FROM app.registers WHERE k < ${oldest * KEYS_PER_INCIDENT}`,
+    `DELETE FROM app.lists WHERE k < ${oldest * KEYS_PER_INCIDENT}`,
+    `DELETE FROM app.loads WHERE incident <= ${number}`,
+  ];
+  await cluster.onPrimary(async (primary) => {
+    for (const statement of statements) await primary.sql(statement);
+  });
+  for (const member of cluster.members) member.rotateLog();
+  if (number % CLEAN_EVERY !== 0) return;
+  for (const member of cluster.data) {
+    await member.sql("FLUSH BINARY LOGS");
+    const logs = (await member.sql("SHOW BINARY LOGS")).map((row) => String(row["Log_name"]));
+    // Keep the second-newest log, because a replica may still be reading its end.
+    await member.sql(`PURGE BINARY LOGS TO '${logs.at(-2) ?? logs.at(-1)}'`);
+    rmSync(join(member.data, "discarded"), { recursive: true, force: true });
+  }
+}

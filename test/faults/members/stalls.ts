@@ -1,0 +1,89 @@
+/** Derives the incidents that stall the primary, cut it off, or remove it while replicas lag. Pure. */
+import { createSeededRandom, type RandomNumberSource } from "../../kit/random";
+import type { ClusterFaultName } from "./faults";
+import type { BackgroundLoadName } from "./loads";
+import type { FaultIncidentPlan, PlannedFault, SecondFault, SecondFaultTrigger } from "./planTypes";
+
+interface StallKind {
+  readonly fault: ClusterFaultName;
+  readonly lastsMs: readonly [min: number, max: number];
+  readonly load?: BackgroundLoadName;
+  /** Without a second fault, the fault lasts until another member is the primary. */
+  readonly deposes?: boolean;
+  /** The events that the fault can cause, for a second fault to wait for. */
+  readonly triggers: readonly SecondFaultTrigger[];
+}
+
+const defineLagKinds = (load: BackgroundLoadName): StallKind[] =>
+  (["mysqld-sigkill", "node-lost"] as const).map((fault) => ({
+    fault,
+    lastsMs: [800, 3_000],
+    load,
+    triggers: ["election", "drain"],
+  }));
+
+/**
+ * The durations lie on both sides of the three seconds for which a primary may be suspended, and beyond the 10 s
+ * after which it counts as stalled. The number of kinds is odd, so that each gets a second fault in every
+ * other round.
+ */
+const STALL_KINDS: readonly StallKind[] = [
+  { fault: "pod-frozen", lastsMs: [700, 3_500], triggers: ["at once"] },
+  { fault: "all-isolated", lastsMs: [700, 5_000], triggers: ["at once"] },
+  ...defineLagKinds("one-replica-lags"),
+  { fault: "deaf", lastsMs: [700, 5_000], deposes: true, triggers: ["at once", "election"] },
+  { fault: "mute", lastsMs: [700, 5_000], deposes: true, triggers: ["at once", "election"] },
+  ...defineLagKinds("all-replicas-lag"),
+  { fault: "mysql-port-blocked", lastsMs: [11_000, 16_000], triggers: ["at once"] },
+];
+
+/** These faults coincide with a suspension or a hand-over, and involve the processes that carry it out. */
+const SECOND_FAULTS: readonly ClusterFaultName[] = [
+  "mysqld-sigkill",
+  "agent-sigkill",
+  "agent-sigstop",
+  "supervisor-sigstop",
+  "pod-killed",
+  "pod-deleted",
+  "pod-frozen",
+  "node-lost",
+  "all-isolated",
+  "pair-cut",
+  "transfer",
+];
+
+/**
+ * Replaces the faults of an incident. Consecutive values of `position` cycle through the kinds, and odd
+ * values add a second fault.
+ */
+export function planStallIncident(
+  { number, seed, first }: FaultIncidentPlan,
+  position: number,
+): FaultIncidentPlan {
+  const random = createSeededRandom(first.seed);
+  const kind = STALL_KINDS[position % STALL_KINDS.length];
+  const { fault, load = "none", deposes } = kind;
+  const stall: PlannedFault = { ...first, fault, on: "leader", lastsMs: drawBetween(kind.lastsMs, random) };
+  return position % 2 === 0
+    ? { number, seed, load, first: { ...stall, deposes } }
+    : { number, seed, load, first: stall, second: drawSecondFault(kind, stall, random) };
+}
+
+function drawSecondFault(
+  { triggers }: StallKind,
+  first: PlannedFault,
+  random: RandomNumberSource,
+): SecondFault {
+  const moment = triggers[Math.floor(random() * triggers.length)];
+  return {
+    fault: SECOND_FAULTS[Math.floor(random() * SECOND_FAULTS.length)],
+    on: random() < 0.5 ? "leader" : "follower",
+    moment,
+    delayMs: drawBetween([0, moment === "at once" ? first.lastsMs : 1_500], random),
+    lastsMs: drawBetween([300, 3_000], random),
+    seed: Math.floor(random() * 2 ** 31),
+  };
+}
+
+const drawBetween = ([min, max]: readonly [number, number], random: RandomNumberSource): number =>
+  Math.round(min + random() * (max - min));

@@ -1,0 +1,62 @@
+/**
+ * Acts as the controller in an in-place restore: stops the cluster and restarts it on the data staged on one
+ * member.
+ */
+import { expect } from "vitest";
+import type { InPlaceRestoreRequest } from "../../../api/wire/restore";
+import type { LoopbackCluster, LoopbackInstance } from "../process/cluster";
+import { waitUntil } from "../waits";
+
+export class InPlaceRestoreDriver {
+  private next = 0;
+
+  constructor(
+    private readonly cluster: LoopbackCluster,
+    /** The instance whose volume holds the staged data. */
+    private readonly chosen: LoopbackInstance,
+  ) {}
+
+  async sendRequest(
+    request: InPlaceRestoreRequest,
+  ): Promise<{ readonly status: number; readonly answer: unknown }> {
+    const { status, body } = await this.chosen.requestAgent("POST", "/v1/restore", request, 60_000);
+    return { status, answer: JSON.parse(body) };
+  }
+
+  /** Stops the cluster, waits until it has no primary and requests the swap. Returns the new cluster ID. */
+  async requestSwap(take: "prepared" | "former"): Promise<string> {
+    this.next += 1;
+    const clusterId = `7d3c1a52-0000-4000-8000-0000000001${String(this.next).padStart(2, "0")}`;
+    await this.cluster.putIntent({ stopped: true });
+    await waitUntil("every member to stop accepting writes", async () => {
+      const all = await Promise.all(this.cluster.instances.map((each) => each.status()));
+      return all.every(({ closed, role }) => closed === true && role !== "primary");
+    });
+    const ordered = await this.sendRequest({ step: "swap", take, clusterId });
+    expect(ordered).toEqual({ status: 200, answer: { done: false, keepsAccounts: true } });
+    return clusterId;
+  }
+
+  /** Waits for the chosen member to become the new cluster's primary, then has the others clone it. */
+  async completeSwap(clusterId: string): Promise<void> {
+    const { cluster, chosen } = this;
+    await waitUntil(
+      "the restored cluster to accept writes",
+      async () => {
+        const status = await chosen.status().catch(() => undefined);
+        return status?.clusterId === clusterId && status.role === "primary" && status.ready;
+      },
+      120_000,
+    );
+    const { clusterId: former, formerClusterIds } = cluster.intent;
+    await cluster.putIntent({ clusterId, formerClusterIds: [...formerClusterIds, former], stopped: false });
+    await cluster.waitForVoters(
+      cluster.instances.map(({ name }) => name),
+      400_000,
+    );
+  }
+
+  async swap(take: "prepared" | "former"): Promise<void> {
+    await this.completeSwap(await this.requestSwap(take));
+  }
+}

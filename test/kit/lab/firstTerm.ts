@@ -1,0 +1,45 @@
+/** Drives lab members through their first term, which is the starting point of most tests. */
+import type { MysqldAction } from "../../../agent/raft/core/types";
+import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, type LabMember } from "./mysqldLab";
+import { waitUntil } from "../waits";
+
+/** The root, application, link, replication and system accounts. */
+const BUILT_IN_ACCOUNT_COUNT = 5;
+
+export type LabFollowAction = Extract<MysqldAction, { verb: "follow" }>;
+
+/**
+ * Starts all members, promotes `leader` with one required acknowledgement and waits for its accounts. Returns
+ * the `follow` action that the followers ran.
+ */
+export async function startFirstTerm(
+  leader: LabMember,
+  followers: readonly LabMember[],
+): Promise<LabFollowAction> {
+  await Promise.all(
+    [leader, ...followers].map((member) => member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
+  );
+  const toFollow: LabFollowAction = {
+    verb: "follow",
+    leader: leader.id,
+    leaderUuid: await leader.uuid(),
+    clusterId: LAB_CLUSTER_ID,
+    electedSet: "",
+    markers: "",
+    acknowledge: true,
+  };
+  await leader.run(1, { verb: "drain" });
+  await leader.run(1, { verb: "arm", k: 1 });
+  await Promise.all(followers.map((follower) => follower.run(1, toFollow)));
+  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(1, { verb: "open" });
+  await waitForBuiltInAccounts(leader);
+  return toFollow;
+}
+
+/** Waits for the accounts: each is a commit that waits for its acknowledgement and delays every login. */
+export async function waitForBuiltInAccounts(leader: LabMember): Promise<void> {
+  const countCreated = (): number =>
+    leader.logged.filter((line) => /^provisioned the account/.test(line)).length;
+  await waitUntil("the accounts", () => countCreated() === BUILT_IN_ACCOUNT_COUNT);
+}

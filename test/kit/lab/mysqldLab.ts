@@ -1,0 +1,312 @@
+/**
+ * Test members with a real supervisor and mysqld. The agent's MySQL layer runs in the test process, and the
+ * test starts actions as the Raft core would.
+ */
+import { spawn, type ChildProcess } from "node:child_process";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createConnection, type Connection } from "mysql2/promise";
+import { createRaftMysqld, type RaftMysqld } from "../../../agent/raft/mysqld";
+import type { MysqldLimits, ManagedMysqldOptions, AccountSecrets } from "../../../agent/mysqld/options";
+import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionEvent } from "../../../agent/raft/core/types";
+import { openAgentStateStore, type AgentStateStore } from "../../../agent/store/store";
+import { createLoopbackCertificates } from "./certificates";
+import { waitUntil } from "../waits";
+import { queryOnNewConnection } from "../process/query";
+import { SMALL_MYSQLD_OPTIONS } from "../process/options";
+import { prepareMysqlPackage } from "../process/mysqlPackage";
+import { copyDataDirectoryTemplate } from "../process/template";
+
+/** Long fencing timeouts, so that a slow machine does not get mysqld killed. */
+export const LONG_FENCE_TIMEOUTS = { fenceMs: 20_000, readOnlyMs: 20_000 };
+/** Long enough for mysqld to start on a busy machine. */
+export const MYSQLD_BOOT_TIMEOUT_MS = 120_000;
+const REPOSITORY = join(__dirname, "../../..");
+export const LAB_CLUSTER_ID = "c1c1c1c1-0000-4000-8000-000000000001";
+export const LAB_SECRETS = {
+  system: { username: "porpoise", password: "system'pw" },
+  root: { username: "root", password: "root-pw" },
+  app: { username: "app", password: "app-pw", database: "app" },
+};
+
+export interface LabMemberOptions {
+  readonly limits?: Partial<MysqldLimits>;
+  readonly graceMs?: number;
+  /** The agent command for the supervisor. Defaults to `sleep`, because the test acts as the agent. */
+  readonly agent?: readonly string[];
+  readonly userConfig?: string;
+}
+
+/** A set of members in a temporary directory. */
+export class MysqldLab {
+  private readonly members = new Map<string, LabMember>();
+  /** Address overrides by member ID, which apply from the next `follow` action. */
+  readonly detours = new Map<string, { readonly host: string; readonly port: number }>();
+  /** The last observed address of each member, by ID. */
+  readonly heardAddresses = new Map<string, string>();
+  private readonly install = prepareMysqlPackage();
+  private constructor(
+    readonly directory: string,
+    private readonly isEncrypted: boolean,
+  ) {}
+
+  /** With `encryptionKey`, all members encrypt their data. */
+  static async open({ encryptionKey }: { readonly encryptionKey?: string } = {}): Promise<MysqldLab> {
+    const lab = new MysqldLab(await mkdtemp(join(tmpdir(), "porpoise-")), encryptionKey !== undefined);
+    await mkdir(join(lab.directory, "keyring"));
+    if (encryptionKey !== undefined) await writeFile(join(lab.directory, "keyring/current"), encryptionKey);
+    createLoopbackCertificates(
+      join(lab.directory, "tls"),
+      [11, 12, 13].map((last) => `127.0.9.${last}`),
+    );
+    return lab;
+  }
+
+  /** Creates member 1, 2 or 3 without starting its mysqld. */
+  async member(number: number, options: LabMemberOptions = {}): Promise<LabMember> {
+    const member = await LabMember.create(this, number, options);
+    this.members.set(member.id, member);
+    return member;
+  }
+
+  address(id: string): { readonly host: string; readonly port: number } {
+    const detour = this.detours.get(id);
+    if (detour !== undefined) return detour;
+    const member = this.members.get(id);
+    // As for a deleted pod, the name does not resolve.
+    if (member === undefined) return { host: `${id}.invalid`, port: 23306 };
+    return { host: member.host, port: member.port };
+  }
+
+  optionsFor(member: LabMember, store: AgentStateStore, options: LabMemberOptions): ManagedMysqldOptions {
+    const { directory, id, host, port, number } = member;
+    const keyring = { secretName: "keyring", key: "key", secret: join(this.directory, "keyring") };
+    return {
+      ...(this.isEncrypted && {
+        encryption: { ...keyring, folder: join(directory, "memory"), binlog: true },
+      }),
+      memberId: id,
+      paths: {
+        datadir: join(directory, "mysql"),
+        run: directory,
+        socket: join(directory, "s.sock"),
+        supervisorSocket: join(directory, "sup.sock"),
+        discarded: join(directory, "discarded"),
+        userConfig: join(directory, "user.cnf"),
+        serverTls: join(this.directory, "tls"),
+        agentTls: join(this.directory, "tls"),
+      },
+      command: [this.install.command],
+      serverId: 100 + number,
+      port,
+      bindAddress: host,
+      reportHost: host,
+      address: host,
+      bootId: "this-boot",
+      durability: "process",
+      config: { ...SMALL_MYSQLD_OPTIONS, ...this.install.config },
+      rootHosts: ["localhost"],
+      resolve: (of) => this.address(of),
+      locate: (of) => this.address(of),
+      getLastAddress: (of) => this.heardAddresses.get(of),
+      isAddressReassigned: (of, address) =>
+        [...this.heardAddresses].some(([id, at]) => at === address && id !== of),
+      secrets: () => Promise.resolve(member.secrets),
+      othersReadScrypt: () => Promise.resolve(member.othersReadScrypt),
+      host: store,
+      limits: options.limits,
+      log: (text, fields) => member.logged.push(`${text} ${JSON.stringify(fields ?? {})}`),
+    };
+  }
+
+  async close(): Promise<void> {
+    for (const member of this.members.values()) await member.end();
+    await rm(this.directory, { recursive: true, force: true });
+  }
+}
+
+type ActionResult = MysqldActionEvent | Extract<RaftEvent, { type: "mysqldExited" | "receiverLost" }>;
+
+export class LabMember {
+  readonly id: string;
+  readonly host: string;
+  readonly port = 23306;
+  readonly directory: string;
+  readonly events: RaftEvent[] = [];
+  readonly logged: string[] = [];
+  secrets: AccountSecrets = LAB_SECRETS;
+  /** Set to false to simulate peers that run an earlier release. */
+  othersReadScrypt = true;
+  mysql!: RaftMysqld;
+  store!: AgentStateStore;
+  supervisor!: ChildProcess;
+  private options!: ManagedMysqldOptions;
+
+  private constructor(
+    lab: MysqldLab,
+    readonly number: number,
+  ) {
+    this.id = `m-${number}.00000000`;
+    this.host = `127.0.9.${10 + number}`;
+    this.directory = join(lab.directory, `m${number}`);
+  }
+
+  static async create(lab: MysqldLab, number: number, options: LabMemberOptions): Promise<LabMember> {
+    const member = new LabMember(lab, number);
+    await mkdir(member.directory, { recursive: true });
+    member.store = await openAgentStateStore(join(member.directory, "agent"), `m-${number}`);
+    await writeFile(join(member.directory, "user.cnf"), options.userConfig ?? "");
+    member.options = lab.optionsFor(member, member.store, options);
+    await member.superviseWith(options);
+    await member.attach();
+    return member;
+  }
+
+  /** Copies a freshly initialised data directory from the cache. */
+  async fromTemplate(): Promise<this> {
+    await copyDataDirectoryTemplate(this.options.paths.datadir, this.secrets, prepareMysqlPackage());
+    return this;
+  }
+
+  /** Simulates a change to the pod's mounted Secrets. */
+  setSecrets(secrets: AccountSecrets): this {
+    this.secrets = secrets;
+    return this;
+  }
+
+  /** Creates a new MySQL layer, as a restarted agent does. */
+  async attach(): Promise<void> {
+    this.mysql = createRaftMysqld(this.options);
+    this.mysql.listen((event) => void this.events.push(event));
+    await this.mysql.inspect();
+  }
+
+  private async superviseWith({
+    graceMs = 2_000,
+    agent = ["sleep", "3600"],
+  }: LabMemberOptions): Promise<void> {
+    const socket = this.options.paths.supervisorSocket;
+    const env = {
+      ...process.env,
+      PORPOISE_SUPERVISOR_SOCKET: socket,
+      PORPOISE_AGENT_COMMAND: JSON.stringify(agent),
+      PORPOISE_WATCHDOG_GRACE_MS: String(graceMs),
+      PORPOISE_SHUTDOWN_LIMIT_MS: "500",
+      PORPOISE_HOLDER: "off",
+    };
+    const main = join(REPOSITORY, "agent/supervisor/main.ts");
+    const child = spawn(process.execPath, ["--import", "tsx", main], {
+      env,
+      cwd: REPOSITORY,
+      stdio: ["ignore", "pipe", "pipe"],
+    });
+    for (const stream of [child.stdout, child.stderr])
+      stream
+        .setEncoding("utf8")
+        .on("data", (text: string) => this.logged.push(...text.trimEnd().split("\n")));
+    this.supervisor = child;
+    await waitUntil("the supervisor", () => this.logged.some((line) => line.includes("agent started")));
+  }
+
+  /** Runs an action to completion. Throws with the recent log if it fails or times out. */
+  async run(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
+    const end = await this.tryRun(term, verb, limitMs);
+    if (end.type === "failed")
+      throw new Error(`${this.id} ${verb.verb}: ${end.reason}\n${this.logged.slice(-15).join("\n")}`);
+    return end;
+  }
+
+  /** Like `run`, but returns a failure instead of throwing. */
+  async tryRun(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
+    const ends = RESULT_EVENT_TYPES[verb.verb];
+    const is = (event: RaftEvent): event is ActionResult =>
+      (event.type === "failed" && event.verb === verb.verb && event.term === term) ||
+      ends.includes(event.type);
+    const from = this.events.length;
+    this.mysql.start(term, verb);
+    return this.event(verb.verb, is, { from, limitMs });
+  }
+
+  /** Waits for the first matching event from index `from`, which defaults to the next event. */
+  async event<T extends RaftEvent>(
+    name: string,
+    is: (event: RaftEvent) => event is T,
+    { from = this.events.length, limitMs = 60_000 } = {},
+  ): Promise<T> {
+    const find = (): T | undefined => this.events.slice(from).find(is);
+    try {
+      await waitUntil(`${this.id}: ${name}`, () => find() !== undefined, limitMs);
+    } catch (error) {
+      throw new Error(`${String(error)}\n${this.logged.slice(-15).join("\n")}`);
+    }
+    return find() as T;
+  }
+
+  exited(from = this.events.length): Promise<RaftEvent> {
+    const is = (event: RaftEvent): event is Extract<RaftEvent, { type: "mysqldExited" }> =>
+      event.type === "mysqldExited";
+    return this.event("mysqldExited", is, { from });
+  }
+
+  async connect(account: { username: string; password: string }, viaSocket = false): Promise<Connection> {
+    const where = viaSocket
+      ? { socketPath: this.options.paths.socket }
+      : { host: this.host, port: this.port, ssl: { rejectUnauthorized: false } };
+    const connection = await createConnection({
+      ...where,
+      user: account.username,
+      password: account.password,
+    });
+    connection.on("error", () => undefined);
+    return connection;
+  }
+
+  /** Runs one statement as the system account. */
+  sql(statement: string): Promise<Record<string, unknown>[]> {
+    const { username: user, password } = LAB_SECRETS.system;
+    return queryOnNewConnection({ socketPath: this.options.paths.socket, user, password }, statement);
+  }
+
+  async pid(): Promise<number> {
+    const row = (await this.sql("SELECT @@pid_file file"))[0];
+    return Number(await readFile(String(row?.["file"]), "utf8"));
+  }
+
+  async executed(): Promise<string> {
+    return String((await this.sql("SELECT @@global.gtid_executed e"))[0]?.["e"]).replace(/\s/g, "");
+  }
+
+  async uuid(): Promise<string> {
+    return String((await this.sql("SELECT @@global.server_uuid u"))[0]?.["u"]);
+  }
+
+  async end(): Promise<void> {
+    if (this.supervisor.exitCode !== null || this.supervisor.signalCode !== null) return;
+    await this.mysql.stop({ clean: false, limitMs: 1_000 }).catch(() => undefined);
+    const gone = new Promise((resolve) => this.supervisor.once("exit", resolve));
+    this.supervisor.kill("SIGTERM");
+    const hard = setTimeout(() => this.supervisor.kill("SIGKILL"), 12_000);
+    await gone;
+    clearTimeout(hard);
+  }
+}
+
+const RESULT_EVENT_TYPES: Record<MysqldAction["verb"], readonly string[]> = {
+  startMysqld: ["mysqldReady"],
+  stopReceiver: ["receiverStopped"],
+  readReceived: ["receivedRead"],
+  fence: ["fenced"],
+  drain: ["drained"],
+  arm: ["armed"],
+  barrier: ["barrierAcked"],
+  open: ["opened"],
+  quiesce: ["quiesced"],
+  follow: ["followed", "diverged", "receiverLost"],
+  rewind: ["rewound"],
+  clone: ["cloned", "cloneAborted"],
+  mark: ["marked"],
+  setAcks: ["acksSet"],
+  exclude: ["excluded"],
+  admit: ["admitted"],
+};

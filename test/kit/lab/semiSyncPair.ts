@@ -1,0 +1,54 @@
+/** A writable primary and one replica that must acknowledge every commit, for fencing and semi-sync tests. */
+import type { Connection } from "mysql2/promise";
+import type { MysqldLab, LabMember } from "./mysqldLab";
+import { waitUntil } from "../waits";
+import { startFirstTerm, type LabFollowAction } from "./firstTerm";
+
+export interface SemiSyncPair {
+  readonly leader: LabMember;
+  readonly replica: LabMember;
+  /** The `follow` action that the replica ran, with acknowledgements enabled. */
+  readonly toFollow: LabFollowAction;
+}
+
+/** Starts both members in an empty lab and creates the table `app.t (id)`. */
+export async function startSemiSyncPair(lab: MysqldLab): Promise<SemiSyncPair> {
+  // A slow machine must not get mysqld killed. Without the write probe, only a nudge releases a commit.
+  const limits = { fenceMs: 20_000, readOnlyMs: 20_000, stalledMs: 1_500, probeMs: 600_000 };
+  const leader = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
+  const replica = await (await lab.member(2)).fromTemplate();
+  const toFollow = await startFirstTerm(leader, [replica]);
+  await leader.mysql.watchdog(true);
+  await leader.sql("CREATE TABLE app.t (id INT PRIMARY KEY)");
+  return { leader, replica, toFollow };
+}
+
+export interface BlockedCommits {
+  /** The result of each client's commit: "OK" or "error". */
+  readonly answers: readonly string[];
+  /** Resolves when every client has a result. */
+  readonly done: Promise<unknown>;
+}
+
+/** Stops the replica's receiver and resolves once each client has a commit waiting for acknowledgement. */
+export async function startBlockedCommits(
+  { leader, replica }: SemiSyncPair,
+  clients: Connection[],
+): Promise<BlockedCommits> {
+  await replica.run(1, { verb: "stopReceiver" });
+  const answers: string[] = [];
+  const done = Promise.all(
+    clients.map((client, at) =>
+      client.query(`INSERT INTO app.t VALUES (${at + 1})`).then(
+        () => answers.push("OK"),
+        () => answers.push("error"),
+      ),
+    ),
+  );
+  await waitUntil("waiting commits", async () => {
+    const list = await leader.sql("SHOW PROCESSLIST");
+    const states = list.filter((row) => /semi-sync ACK|handler commit/.test(String(row["State"])));
+    return states.length >= clients.length;
+  });
+  return { answers, done };
+}

@@ -1,0 +1,34 @@
+/**
+ * Starts three Group Replication members. MySQL takes every local address with its own port for itself, so
+ * each member needs its own network namespace.
+ */
+import { onTestFinished } from "vitest";
+import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
+import { POD_ENV } from "../../../api/wire/paths";
+import { LoopbackCluster, type LoopbackClusterOptions, type LoopbackInstance } from "./cluster";
+import { RELAXED_FAILOVER_TIMING } from "./options";
+import { createMemberNetworks } from "../faults/namespaces";
+import { waitForWritableCluster } from "../proxy/scenarios";
+
+export { testInNamespace } from "../faults/namespaces";
+
+export const GROUP_TEST_CONFIG = { admin_port: String(MYSQL_ADMIN_PORT) };
+
+/** Resolves when the application can write. The cluster is closed at the end of the test. */
+export async function startGroupCluster(
+  options: Pick<LoopbackClusterOptions, "encryptionKey" | "config"> = {},
+): Promise<{ cluster: LoopbackCluster; primary: LoopbackInstance }> {
+  const cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    ...options,
+    ...(await createMemberNetworks()),
+    template: true,
+    env: { ...RELAXED_FAILOVER_TIMING.env, [POD_ENV.topology]: "group" },
+    config: { ...GROUP_TEST_CONFIG, ...options.config },
+  });
+  onTestFinished(async ({ task }) => {
+    if (task.result?.state === "fail") console.log((await cluster.logTails(40)).join("\n"));
+    await cluster.close();
+  });
+  return { cluster, primary: await waitForWritableCluster(cluster) };
+}

@@ -1,0 +1,144 @@
+/**
+ * Runs the real controller against three real instances that start on MySQL 8.0. Only Kubernetes is simulated:
+ * pods and the upgrade check's Job run the binary that their image tag names.
+ */
+import { mkdtemp, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { MySQLUser } from "../../../api/kinds/mysqluser";
+import type { SchemaCheckJobConfig } from "../../../api/wire/upgradeCheck";
+import type { Job } from "../../../capabilities/backup/jobs/jobs";
+import type { Pod } from "../../../lib/kube/objects";
+import { buildSampleCluster, buildSamplePrimarySlice } from "../controller/fakes";
+import { OperationTestHarness } from "../controller/operationHarness";
+import { LoopbackAccountsController } from "./accountsController";
+import { startBackupJobProcess, writeMysqldWrapperScript } from "../backup/backupJob";
+import { LOOPBACK_PORTS, LoopbackCluster, type LoopbackInstance } from "./cluster";
+import { createLoopbackAgentClient } from "./controllerAgents";
+import { prepareMysqlPackage } from "./mysqlPackage";
+import { RELAXED_FAILOVER_TIMING } from "./options";
+import { sleep, waitUntil } from "../waits";
+import { createWriterTable } from "../clients/loopbackWriters";
+
+const LIMIT_MS = 500_000;
+
+const findPackage = (spec: Pod["spec"]) => prepareMysqlPackage(spec?.containers[0]?.image?.split(":").at(-1));
+
+export class UpgradeDriver {
+  readonly world = new OperationTestHarness();
+  /** How far the controller's clock is ahead of real time. */
+  aheadMs = 0;
+
+  private constructor(readonly cluster: LoopbackCluster) {}
+
+  /** The cluster has the table `app.sales` with the row 1. */
+  static async start(net: number, spec: MySQLClusterSpec = {}): Promise<UpgradeDriver> {
+    const driver = new UpgradeDriver(
+      await LoopbackCluster.start({ net, template: true, ...RELAXED_FAILOVER_TIMING }),
+    );
+    const { cluster, world } = driver;
+    await driver.waitForPrimary();
+    await cluster.putIntent({ initialised: true });
+    await createWriterTable(cluster);
+    await driver.runOnPrimary("CREATE TABLE app.sales (id INT PRIMARY KEY) SELECT 1 id");
+    world.ports = { ...world.ports, agents: createLoopbackAgentClient(cluster) };
+    const annotations = {
+      [ANNOTATION.clusterId]: cluster.intent.clusterId,
+      [ANNOTATION.initialised]: "true",
+    };
+    const failover = { heartbeat: "500ms", electionTimeout: "10s" };
+    world.kube.put(
+      buildSampleCluster(
+        { version: "8.0", failover, ...spec },
+        { annotations, creationTimestamp: new Date().toISOString() },
+      ),
+    );
+    await world.run();
+    world.syncStatefulSets();
+    await driver.reconcileUntil("the version", () => world.cluster().status?.version === "8.0.33");
+    return driver;
+  }
+
+  waitForPrimary(): Promise<LoopbackInstance> {
+    return this.cluster.waitForPrimary({ limitMs: LIMIT_MS });
+  }
+
+  async runOnPrimary(sql: string) {
+    return (await this.waitForPrimary()).sql(sql);
+  }
+
+  async readInstances() {
+    const query = "SELECT SUBSTRING_INDEX(@@version, '-', 1) version, COUNT(*) n FROM app.sales";
+    return (await Promise.all(this.cluster.instances.map((one) => one.sql(query)))).flat();
+  }
+
+  async reconcileUntil(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+    const { world, cluster } = this;
+    for (const deadline = Date.now() + LIMIT_MS; Date.now() < deadline; await sleep(500)) {
+      world.nowMs = Date.now() + this.aheadMs;
+      world.kube.put(buildSamplePrimarySlice(undefined, `${(await cluster.endpoint())?.instance}-0`));
+      await world.run();
+      await this.replaceDeletedPods();
+      for (const job of world.jobs())
+        if (!world.findJobPod(job.metadata.name)) await this.runSchemaCheck(job);
+      if (await holds()) return;
+    }
+    throw new Error(`Timed out waiting for ${what}: ${JSON.stringify(world.cluster().status)}`);
+  }
+
+  async finish(operation: string) {
+    await this.reconcileUntil(
+      `the end of ${operation}`,
+      () => this.world.status(operation).result !== undefined,
+    );
+    return this.world.status(operation);
+  }
+
+  private async replaceDeletedPods(): Promise<void> {
+    const { world, cluster } = this;
+    const findPod = ({ name }: LoopbackInstance) => world.kube.find<Pod>(`Pod retail/${name}-0`);
+    const deleted = cluster.instances.find((instance) => !findPod(instance));
+    const hasVolume = world.kube.find(`PersistentVolumeClaim retail/data-${deleted?.name}-0`) !== undefined;
+    await deleted?.terminate();
+    world.syncStatefulSets();
+    if (!deleted) return;
+    const { command, config } = findPackage(findPod(deleted)?.spec);
+    const paths = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
+    deleted.mysqld = join(deleted.directory, "mysqld-of-image.sh");
+    // --defaults-file has to stay the first argument.
+    const script = `#!/bin/sh\nfirst=$1; shift\nexec ${command} "$first" ${paths.join(" ")} "$@"\n`;
+    await writeFile(deleted.mysqld, script, { mode: 0o755 });
+    await (hasVolume ? deleted.start() : deleted.wipe());
+  }
+
+  /** The Job logs in with the MySQLUser that the controller declared for it. */
+  private async runSchemaCheck(job: Job): Promise<void> {
+    const { world, cluster } = this;
+    const { name } = job.metadata;
+    const accounts = new LoopbackAccountsController(cluster);
+    try {
+      accounts.applyUser(name, world.kube.find<MySQLUser>(`MySQLUser retail/${name}`)?.spec);
+      await accounts.waitUntilReady("MySQLUser", name);
+      const data = await mkdtemp(join(cluster.directory, "job-"));
+      for (const [key, value] of Object.entries(accounts.readSecret(`${name}-mysql`) ?? {}))
+        await writeFile(join(data, key), value);
+      const { series, source } = world.getJobConfig(job) as unknown as SchemaCheckJobConfig;
+      const endpoints = [{ host: (await this.waitForPrimary()).host, port: LOOPBACK_PORTS.mysql }];
+      const config: SchemaCheckJobConfig = {
+        series,
+        data,
+        source: { ...source, endpoints, account: data, ca: join(data, "ca.crt") },
+        mysqld: [writeMysqldWrapperScript(data, findPackage(job.spec?.template.spec))],
+      };
+      const { code, result } = await startBackupJobProcess(data, "upgrade-check", config).ended;
+      world.startJobs();
+      world.finishJob(name, result, code ?? 1);
+      accounts.delete("MySQLUser", name);
+      const query = "SELECT 1 FROM mysql.user WHERE user LIKE 'upgrade-check-%'";
+      await waitUntil("the account to be dropped", async () => (await this.runOnPrimary(query)).length === 0);
+    } finally {
+      await accounts.close();
+    }
+  }
+}

@@ -1,0 +1,110 @@
+/** Shared setup and scenarios for the proxy tests with real members. */
+import { expect } from "vitest";
+import { freezeInstanceProcesses } from "../applications/loopback";
+import { LoopbackCluster, type LoopbackInstance } from "../process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../process/options";
+import { waitUntil } from "../waits";
+import {
+  queryBackendIdentity,
+  ProxyClientPool,
+  connectToProxyPort,
+  findMisroutedConnections,
+  type ProxyPortName,
+} from "./clients";
+import { CREATE_RECONNECTING_WRITERS_TABLE } from "../clients/reconnectingWriters";
+
+/** Long enough for a busy machine. */
+export const PROXY_TEST_TIMEOUT_MS = 240_000;
+export const PROXY_TEST_CLUSTER_ID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
+/** Not a round number, so that splitting between replicas or into batches leaves a remainder. */
+const CONNECTIONS_PER_PORT = 337;
+
+/** Starts three members at 127.0.<net>.* with a high connection limit. Does not wait for a primary. */
+export const startProxyTestCluster = (net: number): Promise<LoopbackCluster> =>
+  LoopbackCluster.start({
+    net,
+    template: true,
+    ...RELAXED_FAILOVER_TIMING,
+    clusterId: PROXY_TEST_CLUSTER_ID,
+    intentLimitMs: PROXY_TEST_TIMEOUT_MS,
+    config: { max_connections: "2000" },
+  });
+
+/** Waits until the application can write to its table. @returns the primary */
+export async function waitForWritableCluster(cluster: LoopbackCluster): Promise<LoopbackInstance> {
+  let primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
+  await cluster.putIntent({ initialised: true });
+  const createTable = async (): Promise<boolean> => {
+    // On a busy machine a new primary may already have been replaced.
+    primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
+    const connection = await primary.connect();
+    await connection.query(CREATE_RECONNECTING_WRITERS_TABLE);
+    connection.destroy();
+    return true;
+  };
+  await waitUntil("the application's account", createTable, PROXY_TEST_TIMEOUT_MS);
+  return primary;
+}
+
+/** Does not wait for the replicas, which on a busy machine catch up only after the writers stop. */
+export const waitForNextPrimary = (cluster: LoopbackCluster, term: number): Promise<LoopbackInstance> =>
+  cluster.waitForPrimary({ above: term, ready: 1, limitMs: PROXY_TEST_TIMEOUT_MS });
+
+const readServerUuid = async (instance: LoopbackInstance): Promise<string> =>
+  (await instance.status()).serverUuid ?? "";
+
+/** Waits until new connections to the read port reach only replicas, and `count` different ones. */
+export async function waitForReplicaRouting(host: string, count: number): Promise<void> {
+  await waitUntil(`${count} replicas are read`, async () => {
+    const attempts = await Promise.allSettled([1, 2, 3, 4].map(() => connectToProxyPort(host, "read")));
+    const identities = attempts.map((one) =>
+      one.status === "fulfilled" ? queryBackendIdentity(one.value, "read") : Promise.reject(one.reason),
+    );
+    // A connection that stayed open after another had failed would steer all later ones to the other replica.
+    const found = await Promise.all(identities).finally(() => {
+      for (const one of attempts) if (one.status === "fulfilled") one.value.destroy();
+    });
+    return found.every(({ isReplica }) => isReplica) && new Set(found.map(({ uuid }) => uuid)).size === count;
+  });
+}
+
+/**
+ * Freezes and then resumes the primary's node with clients on every port. A frozen node closes no
+ * connections, so the proxy has to disconnect its clients.
+ */
+export async function expectProxyClientsFailOver(
+  cluster: LoopbackCluster,
+  host: string,
+  portNames: readonly ProxyPortName[],
+): Promise<void> {
+  const former = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
+  const { term } = await former.status();
+  const clients = new ProxyClientPool(host, portNames, CONNECTIONS_PER_PORT);
+  const expectCorrectRouting = async (primary: string): Promise<void> => {
+    await clients.fill();
+    const { read = {}, ...writers } = await clients.count();
+    expect(Object.values(writers), [...clients.errors].join("; ")).toEqual(
+      portNames.slice(1).map(() => ({ [primary]: CONNECTIONS_PER_PORT })),
+    );
+    const onReplicas = members.filter((one) => one !== primary).map((one) => read[one] ?? 0);
+    expect(onReplicas.reduce((sum, n) => sum + n)).toBe(CONNECTIONS_PER_PORT);
+  };
+  const members = await Promise.all(cluster.instances.map(readServerUuid));
+  await waitForReplicaRouting(host, 2);
+  await expectCorrectRouting(await readServerUuid(former));
+  const thaw = await freezeInstanceProcesses(former);
+  try {
+    const primary = await readServerUuid(await waitForNextPrimary(cluster, term));
+    const counts = await clients.count();
+    console.log("connections while the former primary is frozen", { primary, counts });
+    expect(findMisroutedConnections(counts, primary)).toEqual([]);
+    await waitForReplicaRouting(host, 1);
+    await expectCorrectRouting(primary);
+  } finally {
+    thaw();
+  }
+  await expectCorrectRouting(
+    await readServerUuid(await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS })),
+  );
+  clients.close();
+}

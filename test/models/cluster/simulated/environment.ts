@@ -1,0 +1,218 @@
+/** Runs Porpoise's real admission rules and reconcilers against the simulated Kubernetes and agents. */
+import type { PorpoiseResource, ClusterRef } from "../../../../api/kinds/object";
+import type { CapabilityDependencies } from "../../../../capabilities/capability";
+import * as capabilities from "../../../../capabilities/index";
+import { ClusterLookup } from "../../../../capabilities/core/reconciler/clusterLookup";
+import type { ReconcileDependencies } from "../../../../capabilities/core/loop/dependencies";
+import { reconcileCluster } from "../../../../capabilities/core/loop/reconcile";
+import { sortReconcilers } from "../../../../capabilities/core/reconciler/reconcilerOrder";
+import { KubeObjectApplier } from "../../../../lib/kube/apply";
+import type { KubeObject, Pod } from "../../../../lib/kube/objects";
+import { ADMISSION_RULES_BY_KIND } from "../../../kit/controller/admissions";
+import { SAMPLE_CONTROLLER_SETTINGS } from "../../../kit/controller/fakes";
+import { decideAdmission } from "../../../../webhooks/decision";
+import type { AdmissionReader } from "../../../../webhooks/common/reader";
+import { validateCluster } from "../../../../webhooks/mysqlcluster/validate";
+import { arbitraryCommand } from "../commands";
+import {
+  buildManifest,
+  buildProvidedObjects,
+  type Environment,
+  type Request,
+  type Response,
+} from "../environment";
+import { describeStatus, isConverged, readObservation, type Observation } from "../observation";
+import { applySchemaDefaults, merge, SPEC_SCHEMAS, validateSchema, type Fields } from "../schema";
+import type { Form } from "../sequences";
+import { SimulatedAgents } from "./agents";
+import { NAMESPACE, SimulatedApiServer } from "./apiServer";
+import { listContainerStatuses } from "./kubelet";
+import { NODES } from "./scheduler";
+import { advanceKubernetes, STORAGE_CLASSES } from "./workloads";
+
+/** The clock moves in growing steps while nothing happens, so that the controller's timeouts expire. */
+const CLOCK_STEPS_MS = [2_000, 20_000, 180_000, 1_000_000];
+
+/** The other kinds have work queues with real timers, so here they only pass through admission. */
+const RECONCILED_RECORDS = ["MySQLOperation", "MySQLReadPool", "MySQLRestore"];
+
+export const QUICK_FORM: Form = {
+  command: arbitraryCommand(["settle", "settle", "settle", 0, 1, 2, 4]),
+  minCommands: 2,
+  maxCommands: 6,
+  start: (spec) => SimulatedEnvironment.start(spec),
+};
+
+const convergedBySpec = new Map<Fields, SimulatedEnvironment>();
+
+export class SimulatedEnvironment implements Environment {
+  private readonly ports: ReconcileDependencies;
+  private idleMoments = 0;
+  reconcileErrors: string[] = [];
+
+  private constructor(
+    readonly server: SimulatedApiServer,
+    readonly agents = new SimulatedAgents(server),
+  ) {
+    const settings = merge(SAMPLE_CONTROLLER_SETTINGS, { images: { engine: "mysql" } });
+    const now = () => new Date(server.nowMs);
+    const clusters = new ClusterLookup(server, {
+      get: ({ kind, name }) => server.find(kind, name) ?? null,
+      list: ({ kind }) => server.all(kind),
+      syncedIn: () => true,
+    });
+    const dependencies: Partial<CapabilityDependencies> = {
+      kube: server,
+      agents,
+      clusters,
+      settings,
+      now,
+      enqueue: () => undefined,
+      hasRecordChanged: () => true,
+    };
+    const runtimes = Object.values(capabilities).map((capability) =>
+      capability.setUp(dependencies as CapabilityDependencies),
+    );
+    const watches = runtimes
+      .flatMap((runtime) => runtime.watches)
+      .filter(({ query }) => RECONCILED_RECORDS.includes(query.kind));
+    server.onChange = (object, previous) => {
+      if (isProgress(object, previous)) this.idleMoments = 0;
+      for (const watch of watches.filter(({ query }) => query.kind === object.kind)) {
+        watch.onChanged(object, () => undefined);
+        if (!server.find(object.kind, object.metadata.name)) watch.onDeleted?.(object, () => undefined);
+      }
+    };
+    this.ports = {
+      kube: server,
+      agents,
+      applier: new KubeObjectApplier(
+        server,
+        () => server.nowMs,
+        ({ kind, name }) => server.find(kind, name),
+      ),
+      settings,
+      rules: (cluster, previous) => validateCluster(cluster, previous),
+      reconcilers: sortReconcilers(runtimes.flatMap(({ reconcilers }) => reconcilers)),
+      lastIntentByPod: new Map(),
+      bundleSentAtByPod: new Map(),
+      now,
+    };
+    agents.advance();
+  }
+
+  /** Returns a converged cluster. Each spec is created only once and then copied, which saves generating keys. */
+  static async start(spec: Fields): Promise<SimulatedEnvironment> {
+    const original = convergedBySpec.get(spec) ?? (await SimulatedEnvironment.create(spec));
+    convergedBySpec.set(spec, original);
+    const server = original.server.copy();
+    return new SimulatedEnvironment(
+      server,
+      new SimulatedAgents(server, structuredClone(original.agents.state)),
+    );
+  }
+
+  private static async create(spec: Fields): Promise<SimulatedEnvironment> {
+    const server = new SimulatedApiServer();
+    for (const object of [...NODES, ...STORAGE_CLASSES, ...buildProvidedObjects(NAMESPACE)])
+      server.store(object);
+    const environment = new SimulatedEnvironment(server);
+    const { denial } = await environment.submit({ verb: "create", kind: "MySQLCluster", name: "shop", spec });
+    if (denial !== undefined) throw new Error(denial);
+    for (let moment = 0; moment < 10; moment++) await environment.advance();
+    const observation = await environment.observe();
+    if (!isConverged(observation))
+      throw new Error(`the cluster did not start: ${describeStatus(observation)}`);
+    return environment;
+  }
+
+  /** Returns the same cluster under a new controller, which has just listed the operations. */
+  restartController(): SimulatedEnvironment {
+    const restarted = new SimulatedEnvironment(this.server, this.agents);
+    for (const operation of this.server.all("MySQLOperation")) this.server.onChange(operation, operation);
+    return restarted;
+  }
+
+  async submit(request: Request): Promise<Response> {
+    const { server } = this;
+    const { verb, kind, name } = request;
+    const admission = ADMISSION_RULES_BY_KIND[kind as keyof typeof ADMISSION_RULES_BY_KIND];
+    const reader = {
+      get: async (kind, namespace, name) =>
+        (await server.get({ apiVersion: "", kind, namespace, name })) ?? null,
+      list: (kind, namespace) => server.list({ apiVersion: "", kind, namespace }),
+      version: async () => ({ major: "1", minor: "34" }),
+    } as AdmissionReader;
+    const previous = server.find<PorpoiseResource<string, ClusterRef>>(kind, name);
+    const written = merge(previous, { ...buildManifest(request), metadata: { name, namespace: NAMESPACE } })!;
+    const spec = applySchemaDefaults(SPEC_SCHEMAS[kind]!, written.spec);
+    const [denial] = validateSchema(SPEC_SCHEMAS[kind]!, spec, previous?.spec);
+    if (denial !== undefined) return { denial, warnings: [] };
+    const next = merge(written, { spec, metadata: admission.defaults(written, { user: "admin", previous }) });
+    const decision = decideAdmission(
+      await (verb === "delete"
+        ? admission.reviewDeletion(next, reader)
+        : admission.review(next, previous, reader)),
+    );
+    if (!decision.allowed) return { denial: decision.message, warnings: [] };
+    if (verb === "delete") server.remove(next);
+    else server.store(next);
+    this.idleMoments = 0;
+    return { warnings: decision.warnings };
+  }
+
+  async advance(stepMs = CLOCK_STEPS_MS[this.idleMoments++] ?? 2_000): Promise<void> {
+    const { server, agents } = this;
+    const agentState = JSON.stringify(agents.state);
+    server.nowMs += stepMs;
+    this.reconcileErrors = await reconcileCluster(this.ports, `${NAMESPACE}/shop`).then(
+      () => [],
+      listRootCauses,
+    );
+    advanceKubernetes(server);
+    agents.advance();
+    if (JSON.stringify(agents.state) !== agentState) this.idleMoments = 0;
+  }
+
+  async observe(): Promise<Observation> {
+    const { server, agents, reconcileErrors } = this;
+    const readMember = async ({ metadata }: Pod) => agents.members.get(metadata.name.replace(/-0$/, ""));
+    const observation = await readObservation(server, NAMESPACE, server.nowMs, readMember);
+    return {
+      ...observation,
+      reconcileErrors,
+      isOutOfMemory: agents.running.some((agent) => agent.isOutOfMemory),
+    };
+  }
+
+  isSettled(observation: Observation): boolean {
+    return (
+      this.idleMoments >=
+      (isConverged(observation) && this.reconcileErrors.length === 0 ? 1 : CLOCK_STEPS_MS.length)
+    );
+  }
+
+  async killMysqld(instance: string): Promise<void> {
+    this.agents.killMysqld(instance);
+    this.agents.advance();
+    this.idleMoments = 0;
+  }
+}
+
+/** Events, the cluster's status and the states of a crash loop change even when nothing else will. */
+function isProgress(object: KubeObject, previous: KubeObject | undefined): boolean {
+  if (object.kind === "Event") return false;
+  if (
+    object.metadata.generation !== previous?.metadata.generation ||
+    object.metadata.deletionTimestamp !== undefined
+  )
+    return true;
+  if (object.kind !== "Pod") return object.kind !== "MySQLCluster";
+  return listContainerStatuses(object).every(({ restartCount }) => restartCount < 2);
+}
+
+function listRootCauses(error: unknown): string[] {
+  if (error instanceof AggregateError) return error.errors.flatMap(listRootCauses);
+  if (error instanceof Error && error.cause !== undefined) return listRootCauses(error.cause);
+  return [(error as { readonly reason?: string }).reason ?? String(error)];
+}

@@ -1,0 +1,39 @@
+/** `make test-long`: runs every test that CI does not, and keeps one result per file in out/long. */
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { reportScriptFailure } from "../../scripts/lib/fail";
+import { listLongTestSteps, selectSteps } from "./longSteps";
+import { runResumableSteps } from "./resume";
+import { killChildrenOnInterrupt } from "./run";
+import { LONG_TEST_PREPARATION } from "./stages";
+import { formatTestSummary, formatTestTotals } from "./summary";
+
+async function main(): Promise<void> {
+  const { ONLY = "", SHARD = "", RESUME, MINUTES } = process.env;
+  // Several of the commands under test read variables with the same names.
+  for (const name of ["ONLY", "RESUME", "MINUTES", "MAKEFLAGS"]) Reflect.deleteProperty(process.env, name);
+  Reflect.deleteProperty(process.env, "QUICK_TESTS");
+  const steps = selectSteps(listLongTestSteps(), ONLY, SHARD);
+  const deadline = Date.now() + Number(MINUTES || Infinity) * 60_000;
+  if (Number.isNaN(deadline)) throw new Error(`MINUTES must be a number; got "${MINUTES}"`);
+  killChildrenOnInterrupt();
+  for (const { name, minutes, run } of LONG_TEST_PREPARATION)
+    if ((await run(minutes)).failed > 0) throw new Error(`the preparation step "${name}" failed`);
+  const { results, notRun } = await runResumableSteps(steps, {
+    directory: join(CHECKOUT_ROOT, "out", "long"),
+    commit: execFileSync("git", ["describe", "--always", "--dirty"], { encoding: "utf8" }).trim(),
+    resume: RESUME === "1",
+    isOutOfTime: () => Date.now() > deadline,
+    print: console.log,
+  });
+  const totalMinutes = results.reduce((sum, { minutes }) => sum + minutes, 0);
+  console.log(["\n== summary", ...formatTestSummary(results, totalMinutes)].join("\n"));
+  console.log(`Tested commits: ${[...new Set(results.map(({ commit }) => commit))].join(", ")}`);
+  if (notRun.length > 0)
+    console.log(`${notRun.length} of ${steps.length} steps have not run. Continue with RESUME=1.`);
+  console.log(formatTestTotals(results));
+  process.exitCode = notRun.length > 0 || results.some(({ failed }) => failed > 0) ? 1 : 0;
+}
+
+main().catch(reportScriptFailure);

@@ -1,0 +1,246 @@
+/** The same MySQLUsers at two sites. Both sites see one simulated set of accounts, as if replication were instant. */
+import { beforeEach, describe, expect, test } from "vitest";
+import { isOwnedBy } from "../../../agent/accounts/users/ownership";
+import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
+import type { DesiredUser } from "../../../api/wire/users";
+import type { AccountResource } from "../../../capabilities/accounts/users/resources";
+import { AgentTooOldError } from "../../../lib/agentClient/client";
+import { toObjectRef } from "../../../lib/kube/objects";
+import { buildRemoteClusterRef } from "../../kit/controller/remoteSites";
+import {
+  ACCOUNT_SITES,
+  SiteAccountsHarness,
+  type AccountSite,
+  type SiteAgents,
+} from "../../kit/controller/siteAccountsHarness";
+
+let w: SiteAccountsHarness;
+let inspectionError: Error | undefined;
+const mysql = new Map<string, DesiredUser>();
+
+const simulateAgent = (site: AccountSite): SiteAgents => ({
+  accounts: async () => ({ isComplete: false, users: [], databases: [] }),
+  putPasswords: async () => ({ since: "", known: 0 }),
+  async putAccounts(_address, _credentials, { users, handover }) {
+    if (site !== w.writer) throw new Error("not writable");
+    const states = users.map((user) => {
+      const found = mysql.get(user.name);
+      if (found && !user.adopt && !isOwnedBy(found.owner, user, handover))
+        return { owner: user.owner, state: "refused" } as const;
+      if (user.present) mysql.set(user.name, { sealedLogin: found?.sealedLogin, ...user });
+      else mysql.delete(user.name);
+      return { owner: user.owner, state: user.present ? "applied" : "absent" } as const;
+    });
+    return { isComplete: true, users: states, databases: [] };
+  },
+  async inspectAccounts(_address, _credentials, request) {
+    if (inspectionError) throw inspectionError;
+    const users = request.users.flatMap(({ name, owner }) => {
+      const found = mysql.get(name);
+      return found ? [{ ...found, owner, recordedOwner: found.owner }] : [];
+    });
+    return { isWritable: site === w.writer, users, databases: [] };
+  },
+});
+
+function createSites(isRemote: boolean): void {
+  mysql.clear();
+  inspectionError = undefined;
+  w = new SiteAccountsHarness(
+    {
+      east: { agents: simulateAgent("east"), clusterId: "e" },
+      west: { agents: simulateAgent("west"), clusterId: "w" },
+    },
+    isRemote,
+  );
+}
+
+const isAccepted = (password: string) =>
+  mysql.get("api")?.hashes.some((hash) => matchesPasswordHash(hash, password));
+
+async function settle(sites: readonly AccountSite[] = ACCOUNT_SITES): Promise<void> {
+  for (let round = 0; round < 4; round++) for (const site of sites) await w.reconcile(site);
+}
+
+async function applyAtBothSites(spec: object = {}): Promise<void> {
+  for (const site of ACCOUNT_SITES) w.apply(`MySQLUser ${site}/api`, spec);
+  await settle();
+}
+
+async function promote(site: AccountSite, running?: readonly AccountSite[]): Promise<void> {
+  w.writer = site;
+  w.restartController();
+  await settle(running);
+}
+
+describe.each([
+  ["in one Kubernetes cluster", false],
+  ["in two Kubernetes clusters", true],
+])("sites %s", (_, isRemote) => {
+  beforeEach(() => createSites(isRemote));
+
+  test("share a generated password through rotations, a promotion and a failback", async () => {
+    await applyAtBothSites({ rotate: "48h" });
+    for (const site of ["west", "east"] as const) {
+      const { hashes } = mysql.get("api")!;
+      await promote(site);
+      expect(mysql.get("api")).toMatchObject({ owner: `${site}/api`, hashes });
+      expect(w.find(`MySQLUser ${site}/api`)?.status).not.toHaveProperty("counterpart");
+      const previous = w.readSecret(`${site}/api-mysql`);
+      w.advanceHours(49);
+      await settle();
+      const current = w.readSecret("east/api-mysql");
+      expect(current).not.toBe(previous);
+      expect(w.readSecret("west/api-mysql")).toBe(current);
+      expect([previous, current].map(isAccepted)).toEqual([true, true]);
+      for (const one of ACCOUNT_SITES)
+        expect(w.describeStatus(`MySQLUser ${one}/api`)).toMatch(/^AsExpected/);
+    }
+  });
+
+  test("keep a password that was rotated just before the promotion, even if the first inspection fails", async () => {
+    await applyAtBothSites({ rotate: "48h" });
+    w.advanceHours(49);
+    await settle(["east"]);
+    const { hashes } = mysql.get("api")!;
+    inspectionError = new Error("timed out");
+    await promote("west", ["west"]);
+    inspectionError = undefined;
+    await settle(["west"]);
+    expect(mysql.get("api")).toMatchObject({ owner: "west/api", hashes });
+    expect(w.readSecret("west/api-mysql")).toBe(w.readSecret("east/api-mysql"));
+  });
+
+  test("hand the account over after the source has been deleted", async () => {
+    await applyAtBothSites();
+    const { hashes } = mysql.get("api")!;
+    await w.kube.delete(buildRemoteClusterRef("east"));
+    await promote("west", ["west"]);
+    expect(mysql.get("api")).toMatchObject({ owner: "west/api", hashes });
+  });
+
+  test("never share a supplied password, report a difference, and overlap the two after a promotion", async () => {
+    for (const site of ACCOUNT_SITES) w.putSecret(`${site}/own`, { password: "first" }, "api");
+    await applyAtBothSites({ password: { secretName: "own" } });
+    expect(w.describeStatus("MySQLUser west/api")).toMatch(/^AsExpected/);
+    expect(mysql.get("api")?.sealedLogin).toBeUndefined();
+    w.putSecret("west/own", { password: "second" }, "api");
+    await settle();
+    expect(w.describeStatus("MySQLUser west/api")).toMatch(/^DiffersFromSource: The password in Secret own/);
+    expect(w.readSecret("west/api-mysql")).toBe("first");
+    await promote("west");
+    expect(["first", "second"].map(isAccepted)).toEqual([true, true]);
+    expect(w.describeStatus("MySQLUser east/api")).toMatch(/^DiffersFromSource/);
+    w.advanceHours(25);
+    await settle();
+    expect(["first", "second"].map(isAccepted)).toEqual([false, true]);
+  });
+});
+
+describe("a resource of the replica cluster", () => {
+  beforeEach(() => createSites(false));
+
+  test("publishes no password of its own while the source's may still arrive", async () => {
+    w.apply("MySQLUser west/api");
+    await settle();
+    expect(w.readSecret("west/api-mysql")).toBe("");
+    w.advanceHours(1);
+    await settle();
+    const password = w.readSecret("west/api-mysql");
+    await promote("west");
+    expect(isAccepted(password)).toBe(true);
+  });
+
+  test("is deleted at once and drops nothing, not even after a promotion", async () => {
+    await applyAtBothSites();
+    w.delete("MySQLUser west/api");
+    await w.reconcile("west");
+    const stored = w.find("MySQLUser west/api");
+    expect(stored?.metadata.finalizers ?? []).toEqual([]);
+    if (stored) await w.kube.delete(toObjectRef(stored));
+    await promote("west");
+    expect(isAccepted(w.readSecret("east/api-mysql"))).toBe(true);
+  });
+
+  test("reports that the source has dropped its account", async () => {
+    await applyAtBothSites();
+    w.delete("MySQLUser east/api");
+    await settle();
+    expect(w.describeStatus("MySQLUser west/api")).toMatch(/^NotReplicated: .* a promotion would create it/);
+  });
+
+  test("with agents of an earlier release asks for an update, and is applied after a promotion", async () => {
+    inspectionError = new AgentTooOldError("too old");
+    w.apply("MySQLUser west/api");
+    await settle();
+    expect(w.describeStatus("MySQLUser west/api")).toContain("spec.update.agent: now");
+    await promote("west");
+    expect(isAccepted(w.readSecret("west/api-mysql"))).toBe(true);
+  });
+});
+
+describe("tenants", () => {
+  async function declare(isRemote: boolean, atSource: string, atReplica: string): Promise<void> {
+    createSites(isRemote);
+    w.applyCluster("east", { allowedNamespaces: ["a", "b"], trustedNamespaces: ["west", "ops-east"] });
+    w.applyCluster("west", {
+      allowedNamespaces: ["a", "b", "east", "ops-east"],
+      trustedNamespaces: ["ops-west"],
+    });
+    w.apply(`MySQLUser ${atSource}`, { name: "api", clusterNamespace: "east" });
+    w.apply(`MySQLUser ${atReplica}`, { name: "api", clusterNamespace: "west" });
+    w.advanceHours(1);
+    await settle();
+  }
+
+  test.each([
+    ["a/api", "a/standby", true],
+    ["east/blue-exporter", "west/green-exporter", true],
+    ["ops-east/api", "ops-west/api", true],
+    ["a/api", "b/api", false],
+    ["east/api", "b/api", false],
+    ["a/api", "west/api", false],
+  ])("the password and account of %s pass to %s: %s", async (atSource, atReplica, passes) => {
+    await declare(false, atSource, atReplica);
+    expect(isAccepted(w.readSecret(`${atReplica}-mysql`))).toBe(passes);
+    expect(w.readSecret(`${atReplica}-mysql`, "password-hashes").includes(mysql.get("api")!.hashes[0])).toBe(
+      passes,
+    );
+    await promote("west");
+    expect(mysql.get("api")?.owner).toBe(passes ? atReplica : atSource);
+  });
+
+  test("a tenant learns nothing from a trusted namespace of the same name in another Kubernetes cluster", async () => {
+    await declare(true, "east/api", "east/standby");
+    expect(isAccepted(w.readSecret("east/standby-mysql"))).toBe(false);
+    expect(w.readSecret("east/standby-mysql", "password-hashes")).not.toContain(mysql.get("api")!.hashes[0]);
+  });
+
+  test.each([undefined, "a/shop"])(
+    "a status that names another tenant gains nothing (source %s)",
+    async (replicatedFrom) => {
+      await declare(false, "a/api", "b/api");
+      await promote("west");
+      w.kube.put({
+        ...w.find("MySQLUser b/api"),
+        status: { counterpart: "a/api", replicatedFrom },
+      } as AccountResource);
+      await settle();
+      expect(mysql.get("api")?.owner).toBe("a/api");
+    },
+  );
+
+  test("a sealed login does not open for another recorded owner", async () => {
+    await declare(false, "a/api", "b/api");
+    mysql.set("api", { ...mysql.get("api")!, owner: "b/api" });
+    await settle(["west"]);
+    expect(isAccepted(w.readSecret("b/api-mysql"))).toBe(false);
+  });
+
+  test("no password is shared after the source has withdrawn its consent", async () => {
+    createSites(false);
+    w.applyCluster("east", { trustedNamespaces: [] });
+    await applyAtBothSites();
+    expect(w.readSecret("west/api-mysql")).toBe("");
+  });
+});

@@ -1,0 +1,69 @@
+/**
+ * Checks that docs/admission.md is complete, and that every message in it is tested against a real API
+ * server.
+ */
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { UNLISTED_SCHEMA_CASES } from "../../samples/admission/unlistedSchemaCases";
+import { SCHEMA_REJECTION_CASES } from "../../samples/admission/schemaCases";
+import { WEBHOOK_REJECTION_CASES } from "../../samples/admission/webhookCases";
+import { renderAdmissionPage } from "../../samples/admission/page";
+import { ADMISSION_ADVICE_ROWS, ALL_REJECTION_ROWS } from "../../samples/admission/rows";
+import type { AdmissionCase } from "../../samples/admission/fixtures";
+import { ADMISSION_WARNING_CASES } from "../../samples/admission/warningCases";
+
+const ROOT = join(__dirname, "../../..");
+const PAGE = join(ROOT, "docs/admission.md");
+
+/** The cases that test/process/core/admission.test.ts runs. */
+const REJECTION_CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES, ...WEBHOOK_REJECTION_CASES];
+const listMessages = (cases: readonly AdmissionCase[]): readonly string[] => cases.map(({ says }) => says);
+
+describe("every documented message has an API server test", () => {
+  test.each(ALL_REJECTION_ROWS)("$says", ({ says }) => expect(listMessages(REJECTION_CASES)).toContain(says));
+  test.each(ADMISSION_ADVICE_ROWS)("$says", ({ says }) =>
+    expect(listMessages(ADMISSION_WARNING_CASES)).toContain(says),
+  );
+});
+
+test("every documented webhook message has a unit test", () => {
+  const units = readdirSync(join(ROOT, "webhooks"), { recursive: true, encoding: "utf8" })
+    .filter((name) => name.endsWith(".test.ts"))
+    .map((name) => readFileSync(join(ROOT, "webhooks", name), "utf8"))
+    .join("\n");
+  const inSchema = listMessages([...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES]);
+  const untested = [...ALL_REJECTION_ROWS, ...ADMISSION_ADVICE_ROWS].filter(
+    ({ says }) => !inSchema.includes(says) && !units.includes(withoutValues(extractRuleText(says))),
+  );
+  expect(untested.map(({ says }) => says)).toEqual([]);
+});
+
+/** Extracts the rule from a message: "spec.x: is reserved; got y. Remove it." gives "is reserved". */
+function extractRuleText(says: string): string {
+  const [, words = ""] = /^(?:(?:advice|(?:metadata|spec)[^ ]*): )?(.*?)(?:; got|\. |\.$)/.exec(says) ?? [];
+  return words;
+}
+
+/** Returns the longest part without numbers or names, which tests may interpolate. */
+function withoutValues(text: string): string {
+  const [longest = ""] = text.split(/\s*\S*[\d-]\S*\s*/).sort((one, other) => other.length - one.length);
+  return longest;
+}
+
+/** Messages that the page does not have to list. */
+const EXEMPT_MESSAGES = /spec\.type: .* got promote\./;
+
+test("every tested rejection rule is documented", () => {
+  const here = ALL_REJECTION_ROWS.map(({ says }) => extractRuleText(says));
+  const missing = [...SCHEMA_REJECTION_CASES, ...WEBHOOK_REJECTION_CASES].filter(
+    ({ says }) => !EXEMPT_MESSAGES.test(says) && !here.some((rule) => says.includes(rule)),
+  );
+  expect(listMessages(missing)).toEqual([]);
+});
+
+test("docs/admission.md is up to date (regenerate it with UPDATE_GOLDEN=1)", () => {
+  const text = renderAdmissionPage();
+  if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(PAGE, text);
+  expect(readFileSync(PAGE, "utf8")).toBe(text);
+});

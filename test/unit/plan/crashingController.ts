@@ -1,0 +1,120 @@
+/** A simulated cluster whose controller crashes, or which loses a node, at a chosen write. */
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { KubeObject } from "../../../lib/kube/objects";
+import { createFakeControllerDependencies } from "../../kit/controller/clusterHarness";
+import { ConvergingClusterSimulation } from "./simulatedCluster";
+
+/** The mutating methods of the Kubernetes and agent clients. */
+const WRITES = new Set([
+  ...["apply", "create", "patch", "patchStatus", "delete", "release"],
+  ...["putIntent", "transfer", "renew", "restore"],
+]);
+
+/**
+ * The crash happens before the write is sent, or after it is applied but before the controller sees the
+ * result.
+ */
+export type CrashTiming = "before" | "after";
+
+export interface CrashAtWrite {
+  /** The index of the write, counted from the start of the change. */
+  readonly at: number;
+  readonly hits: "controller" | "primary's node" | "replica's node";
+  readonly moment: CrashTiming;
+}
+
+/** Thrown by every call that the controller makes after it has crashed. */
+class ControllerCrashedError extends Error {}
+
+export class CrashInjectingCluster extends ConvergingClusterSimulation {
+  /** The number of writes since the change was applied. */
+  writes = 0;
+  struck = false;
+  private fault: CrashAtWrite | undefined;
+  private isDead = false;
+
+  async applyWithCrash(spec: MySQLClusterSpec, fault?: CrashAtWrite): Promise<void> {
+    this.writes = 0;
+    this.fault = fault;
+    this.restartController();
+    await this.applyAndSettle(spec);
+  }
+
+  override async run() {
+    try {
+      return await super.run();
+    } catch (error) {
+      if (!this.isDead) throw error;
+      return undefined;
+    } finally {
+      // The new controller has no in-memory state.
+      if (this.isDead) this.restartController();
+    }
+  }
+
+  private restartController(): void {
+    this.isDead = false;
+    const { bundle } = this.ports;
+    const ports = createFakeControllerDependencies(
+      this.wrapClient(this.kube),
+      this.wrapClient(this.agents),
+      () => this.nowMs,
+    );
+    this.ports = { ...ports, ...(bundle && { bundle }) };
+  }
+
+  /** Wraps a client to count its writes, inject the crash, and fail all calls afterwards. */
+  private wrapClient<T extends object>(client: T): T {
+    return new Proxy(client, {
+      get: (target, name) => {
+        const found: unknown = Reflect.get(target, name, target);
+        if (typeof found !== "function") return found;
+        return async (...args: unknown[]): Promise<unknown> => {
+          if (this.isDead) throw new ControllerCrashedError("killed");
+          const isHit = WRITES.has(String(name)) && this.writes++ === this.fault?.at;
+          if (isHit && this.fault?.moment === "before") this.injectCrash(this.fault);
+          const answer: unknown = await (found as (...all: unknown[]) => unknown).apply(target, args);
+          if (isHit && this.fault?.moment === "after") this.injectCrash(this.fault);
+          return answer;
+        };
+      },
+    });
+  }
+
+  /** Throws if the crash hits the controller. */
+  private injectCrash({ hits }: CrashAtWrite): void {
+    this.struck = true;
+    if (hits === "controller") {
+      this.isDead = true;
+      throw new ControllerCrashedError("killed");
+    }
+    const { leader } = this.agents;
+    const running = this.listInstancesWith("Pod", "");
+    const lost = hits === "primary's node" ? leader : running.find((name) => name !== leader);
+    this.kube.objects.delete(`Pod retail/${lost}-0`);
+  }
+
+  /** Returns the state that the spec determines, without generated names and timestamps. */
+  snapshotOutcome(): object {
+    const { kube, agents } = this;
+    const specs = (kind: string): object =>
+      Object.fromEntries(
+        kube
+          .all(kind)
+          .map((one) => one as KubeObject & { spec?: object; data?: object })
+          .map(({ metadata: { name, labels }, spec, data }) => [name, { labels, spec, data }])
+          .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
+      );
+    const kinds = ["StatefulSet", "PersistentVolumeClaim", "Service", "ConfigMap", "PodDisruptionBudget"];
+    const intents = this.listInstancesWith("Pod", "").map((name) => {
+      const { members, onlineConfig } = agents.getLatestIntent(name) ?? {};
+      return [name, { members, onlineConfig }] as const;
+    });
+    const { phase, ready, instances } = this.cluster().status ?? {};
+    return {
+      ...Object.fromEntries(kinds.map((kind) => [kind, specs(kind)])),
+      told: Object.fromEntries(intents.sort(([a], [b]) => (a < b ? -1 : 1))),
+      status: { phase, ready, instances },
+    };
+  }
+}

@@ -1,0 +1,273 @@
+/** Converts the planned and the observed effects of a change to one format for comparison. */
+import { PRE_UPGRADE_FLUSH_OPTIONS } from "../../../capabilities/core/cluster/lifecycle/cleanShutdown";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import { applyClusterDefaults, type MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../../api/kinds/names";
+import { canonicaliseQuantity } from "../../../api/kinds/quantity";
+import { resolveComponentImage } from "../../../api/mysql/images";
+import { computeChangePlan, type ChangePlanStep } from "../../../api/plan/plan";
+import { buildUpdatePlanInput } from "../../../api/plan/state";
+import type { DefaultedCluster } from "../../../capabilities/core/cluster/cluster";
+import { SAMPLE_CONTROLLER_SETTINGS } from "../../kit/controller/fakes";
+import { ConvergingClusterSimulation } from "./simulatedCluster";
+
+export interface ChangeEffects {
+  /**
+   * The actions in order, such as "switchover shop-1", "restart shop-0", "renew shop-2", "leaves shop-3" and
+   * "down shop-1+shop-2".
+   */
+  readonly acts: readonly string[];
+  /** `added` and `removed` hold instance names. */
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+  readonly services: readonly string[];
+  /** The deleted volumes. */
+  readonly lost: readonly string[];
+  /** The options changed online on remaining members, such as "shop-0 max_connections". */
+  readonly told: readonly string[];
+  /** The expanded volumes, such as "shop-0 20Gi". */
+  readonly grown: readonly string[];
+  /** The other fields of the intent that changed. */
+  readonly fields: readonly string[];
+  /** The instances whose CPU or memory was resized in place. */
+  readonly resized: readonly string[];
+  /** The recreated pods of remaining instances. */
+  readonly renewed: readonly string[];
+}
+
+const KUBERNETES_MINOR_VERSION = 34;
+
+export type ChangePlanner = typeof computeChangePlan;
+
+/**
+ * Plans the change from `before` to `after`, applies it to a settled cluster, and returns both sets of
+ * effects.
+ */
+export async function planAndApplyChange(
+  cluster: ConvergingClusterSimulation,
+  { before, after }: { readonly before: MySQLClusterSpec; readonly after: MySQLClusterSpec },
+  planner: ChangePlanner = computeChangePlan,
+): Promise<{
+  readonly steps: readonly ChangePlanStep[];
+  readonly announced: ChangeEffects;
+  readonly happened: ChangeEffects;
+}> {
+  const { primary } = cluster.cluster().status ?? {};
+  const specs = { before: applyClusterDefaults(before), after: applyClusterDefaults(after) };
+  const engine = (spec: DefaultedCluster["spec"]): string =>
+    resolveComponentImage("engine", spec, SAMPLE_CONTROLLER_SETTINGS.images);
+  const steps = planner({
+    ...buildUpdatePlanInput("shop", specs, engine, KUBERNETES_MINOR_VERSION),
+    primary,
+  });
+  const start = snapshot(cluster);
+  await cluster.applyAndSettle(after);
+  const happened = computeObservedEffects(start, snapshot(cluster), steps);
+  return { steps, announced: computePlannedEffects(steps, { happened, old: start.old }), happened };
+}
+
+interface Snapshot {
+  /** The instances whose agent is from the previous release. */
+  readonly old: ReadonlySet<string>;
+  readonly sets: readonly string[];
+  readonly services: readonly string[];
+  readonly pods: ReadonlyMap<string, string>;
+  readonly calls: readonly string[];
+  /** Every intent, by member. */
+  readonly intents: ReadonlyMap<string, readonly ClusterIntent[]>;
+}
+
+function snapshot({ kube, agents }: ConvergingClusterSimulation): Snapshot {
+  const named = (kind: string): string[] => kube.all(kind).map(({ metadata }) => metadata.name);
+  // An instance that was added to a stopped cluster does not count until it has run.
+  const isThere = (key: string): boolean => kube.find(key) !== undefined;
+  const hasRun = (set: string): boolean =>
+    isThere(`PersistentVolumeClaim retail/${resourceNames.dataVolume(set)}`) ||
+    isThere(`Pod retail/${resourceNames.pod(set)}`);
+  return {
+    old: new Set([...agents.bundles].flatMap(([name, sha256]) => (sha256 === "old" ? [name] : []))),
+    sets: named("StatefulSet").filter(hasRun),
+    services: named("Service"),
+    pods: new Map(kube.all("Pod").map(({ metadata }) => [metadata.name, metadata.uid ?? ""])),
+    calls: [...kube.calls],
+    intents: new Map([...agents.intents].map(([host, told]) => [host.split(".")[0] ?? "", told])),
+  };
+}
+
+const without = (of: readonly string[], list: readonly string[]): string[] =>
+  of.filter((one) => !list.includes(one)).sort();
+
+function computeObservedEffects(
+  from: Snapshot,
+  to: Snapshot,
+  steps: readonly ChangePlanStep[],
+): ChangeEffects {
+  const calls = to.calls.slice(from.calls.length);
+  const stays = [...from.pods.keys()].filter((pod) => to.pods.has(pod));
+  const told = stays.flatMap((pod) => diffIntents(pod, from, to));
+  return {
+    acts: extractActions(calls, steps),
+    added: without(to.sets, from.sets),
+    removed: without(from.sets, to.sets),
+    services: [
+      ...without(to.services, from.services).map((name) => `+${name}`),
+      ...without(from.services, to.services).map((name) => `-${name}`),
+    ],
+    lost: calls.flatMap((call) => /^delete PersistentVolumeClaim retail\/(.*)$/.exec(call)?.[1] ?? []).sort(),
+    grown: calls.flatMap((call) => /^grow (.*)$/.exec(call)?.[1] ?? []).sort(),
+    resized: resizesIn(calls),
+    told: told.flatMap(({ options }) => options).sort(),
+    fields: [...new Set(told.flatMap(({ fields }) => fields))].sort(),
+    renewed: stays.filter((pod) => from.pods.get(pod) !== to.pods.get(pod)).sort(),
+  };
+}
+
+/** Compares the first intent after the change with the last one before it. */
+function diffIntents(pod: string, from: Snapshot, to: Snapshot): { options: string[]; fields: string[] }[] {
+  const [before, after] = [from.intents.get(pod) ?? [], to.intents.get(pod) ?? []];
+  const [was, is] = [before.at(-1), after[before.length]];
+  if (was === undefined || is === undefined) return [];
+  const instance = pod.replace(/-0$/, "");
+  const all = [...new Set([...Object.keys(was.onlineConfig), ...Object.keys(is.onlineConfig)])];
+  // Options that prepare mysqld for an upgrade count as part of the restart.
+  const changed = all
+    .filter((name) => PRE_UPGRADE_FLUSH_OPTIONS[name] === undefined)
+    .filter((name) => was.onlineConfig[name] !== is.onlineConfig[name]);
+  const parts = ["timing", "autoFailover", "rebuildDiverged", "lossy", "maxLagMs", "usePrimary"] as const;
+  const differs = (part: (typeof parts)[number]) => JSON.stringify(was[part]) !== JSON.stringify(is[part]);
+  const delays = is.members.flatMap(({ name, pool, delayMs = 0 }) => {
+    const former = was.members.find((one) => one.name === name);
+    return former && (former.delayMs ?? 0) !== delayMs ? [`delay of ${pool ?? ""}`] : [];
+  });
+  return [
+    {
+      options: changed.map((name) => `${instance} ${name}`),
+      fields: [...parts.filter(differs), ...delays],
+    },
+  ];
+}
+
+const resizesIn = (calls: readonly string[]): string[] =>
+  calls.flatMap((call) => /^resize Pod retail\/(.*)-0$/.exec(call)?.[1] ?? []).sort();
+
+/** Extracts the actions from the recorded calls. Instances that stop together count as one action. */
+function extractActions(calls: readonly string[], steps: readonly ChangePlanStep[]): string[] {
+  const acts = calls.flatMap((call) => {
+    const pod = /^delete Pod retail\/(.*)-0$/.exec(call)?.[1];
+    if (pod !== undefined) return [`restart ${pod}`];
+    return /^(switchover|leaves|down|renew) /.test(call) ? [call] : [];
+  });
+  const stop = steps.find((step) => step.do === "stop");
+  if (stop?.do !== "stop") return acts;
+  const down = acts.filter((act) => act.startsWith("down ")).map((act) => act.slice("down ".length));
+  const sized = stop.waves.map((wave) => down.splice(0, wave.length).sort().join("+"));
+  const waves = sized.filter((wave) => wave !== "");
+  return [
+    ...acts.filter((act) => !act.startsWith("down ")),
+    ...[...waves, ...down].map((wave) => `down ${wave}`),
+  ];
+}
+
+const INTENT_FIELD_BY_SPEC_PATH: Readonly<Record<string, string>> = {
+  "failover.heartbeat": "timing",
+  "failover.electionTimeout": "timing",
+  "failover.auto": "autoFailover",
+  "failover.onDivergence": "rebuildDiverged",
+  "failover.catchUpDelay": "catchUpDelayMs",
+  "failover.drainDelay": "drainDelayMs",
+  "failover.zones": "zones",
+  "failover.wait": "lossy",
+  topology: "lossy",
+  "services.replicas.maxLag": "maxLagMs",
+  "services.replicas.usePrimary": "usePrimary",
+};
+
+interface EffectFacts {
+  /** Used only to identify the primary where the plan cannot predict it. */
+  readonly happened: ChangeEffects;
+  /** The instances whose agent is from the previous release, which the specs do not show. */
+  readonly old: ReadonlySet<string>;
+}
+
+function computePlannedEffects(
+  steps: readonly ChangePlanStep[],
+  { happened, old }: EffectFacts,
+): ChangeEffects {
+  const waits = steps.findIndex((step) => step.do === "wait");
+  const now = waits < 0 ? steps : steps.slice(0, waits);
+  const members = (kind: "add" | "remove") =>
+    now.flatMap((step) => (step.do === kind ? step.members.map(({ name }) => name) : [])).sort();
+  return {
+    acts: [
+      ...now.flatMap((step) => listStepActions(step, happened.acts)),
+      ...now.flatMap((step) =>
+        step.do === "renew" ? listAgentUpdates(step, { steps: now, happened, old }) : [],
+      ),
+    ],
+    added: members("add"),
+    removed: members("remove"),
+    services: [
+      ...now.flatMap((step) => (step.do === "serve" ? [`+${step.service}`] : [])).sort(),
+      ...now.flatMap((step) => (step.do === "unserve" ? [`-${step.service}`] : [])).sort(),
+    ],
+    lost: now
+      .flatMap((step) => {
+        if (step.do === "exchange") return step.steps.filter((one) => one.do === "exchange");
+        return step.do === "remove" && step.volumes === "delete" ? step.members : [];
+      })
+      .map(({ name }) => resourceNames.dataVolume(name))
+      .sort(),
+    resized: now.flatMap((step) => (step.do === "resize" ? step.members.map(({ name }) => name) : [])).sort(),
+    told: now
+      .flatMap((step) => (step.do === "online" ? step.members.map((name) => `${name} ${step.option}`) : []))
+      .sort(),
+    grown: now
+      .flatMap((step) =>
+        step.do === "grow" ? step.members.map((name) => `${name} ${canonicaliseQuantity(step.toBytes)}`) : [],
+      )
+      .sort(),
+    fields: [
+      ...new Set(now.flatMap((step) => (step.do === "set" ? mapToIntentField(step.field) : []))),
+    ].sort(),
+    renewed: now
+      .flatMap((step) =>
+        step.do === "exchange" || (step.do === "restart" && !step.byHand) ? step.steps : [],
+      )
+      .flatMap((step) => (step.do === "switchover" ? [] : [resourceNames.pod(step.name)]))
+      .sort(),
+  };
+}
+
+function mapToIntentField(field: string): string[] {
+  const pool = /^readReplicas\[(.*)\]\.delay$/.exec(field)?.[1];
+  if (pool !== undefined) return [`delay of ${pool}`];
+  return INTENT_FIELD_BY_SPEC_PATH[field] === undefined ? [] : [INTENT_FIELD_BY_SPEC_PATH[field]];
+}
+
+/** Only outdated agents are updated, and none while manual restarts are pending. */
+function listAgentUpdates(
+  step: Extract<ChangePlanStep, { readonly do: "renew" }>,
+  { steps, happened, old }: EffectFacts & { readonly steps: readonly ChangePlanStep[] },
+): string[] {
+  if (steps.some((one) => one.do === "restart" && one.byHand)) return [];
+  const acts = step.steps.filter(({ name }) => old.has(name)).map(({ do: act, name }) => `${act} ${name}`);
+  return step.leaderUnknown ? leaderLast(acts, "renew", happened.acts) : acts;
+}
+
+/** Moves the instance that switched over to the end. */
+function leaderLast(acts: readonly string[], act: string, happened: readonly string[]): string[] {
+  const leader = happened.find((one) => one.startsWith("switchover "))?.split(" ")[1];
+  if (leader === undefined) return [...acts];
+  return [...acts.filter((one) => one !== `${act} ${leader}`), `switchover ${leader}`, `${act} ${leader}`];
+}
+
+function listStepActions(step: ChangePlanStep, happened: readonly string[]): string[] {
+  // The primary after a start is unpredictable. If it is being removed, it switches over.
+  if (step.do === "start") return happened.filter((act) => act.startsWith("leaves "));
+  if (step.do === "stop") return step.waves.map((wave) => `down ${[...wave].sort().join("+")}`);
+  if (step.do === "remove" && step.switchover)
+    return happened.filter((act) => act.startsWith("leaves ")).slice(0, 1);
+  if (step.do !== "exchange" && (step.do !== "restart" || step.byHand)) return [];
+  const acts = step.steps.map(({ do: act, name }) => `${act === "exchange" ? "restart" : act} ${name}`);
+  return step.leaderUnknown ? leaderLast(acts, "restart", happened) : acts;
+}

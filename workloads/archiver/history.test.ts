@@ -1,0 +1,166 @@
+/** Tests the archive's start point, recovery window and pruning on generated histories. */
+import { describe, expect, test } from "vitest";
+import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
+import { computeRecoveryWindow } from "../../api/plan/recoveryWindow";
+import { createSeededRandom } from "../../test/kit/random";
+import {
+  getSampleCommitTime,
+  isTransactionRestorable,
+  generateArchiveHistory,
+} from "../../test/samples/archiveHistory";
+import { computeArchiveStartPoint } from "../repository/archive/startPoint";
+import { buildArchiveOutline, type ArchiveProgress } from "../repository/archive/archiveProgress";
+import { findFirstNeededSegment, selectObjectsToPrune, findDuplicateSegmentData } from "./prune";
+
+const A = "aaaaaaaa-0000-0000-0000-000000000001";
+const B = "bbbbbbbb-0000-0000-0000-000000000002";
+
+describe("archive start point", () => {
+  const cases: readonly {
+    readonly name: string;
+    readonly known?: string;
+    readonly bases?: readonly string[];
+    readonly executed: string;
+    readonly purged?: string;
+    readonly expected: { readonly before: string; readonly lost?: string; readonly undone?: string };
+  }[] = [
+    {
+      name: "starts after the oldest backup that the primary's binary logs continue",
+      bases: [`${A}:1-3`, `${A}:1-5`, `${A}:1-7`],
+      executed: `${A}:1-9`,
+      purged: `${A}:1-4`,
+      expected: { before: `${A}:1-5` },
+    },
+    {
+      name: "starts at the current position when the binary logs continue no backup",
+      bases: [`${A}:1-3`, `${B}:1`],
+      executed: `${A}:1-9`,
+      purged: `${A}:1-4`,
+      expected: { before: `${A}:1-9` },
+    },
+    {
+      name: "resumes after the last archived transaction when the primary has changed",
+      known: `${A}:1-5`,
+      bases: [`${A}:1-3`],
+      executed: `${A}:1-6,${B}:1-2`,
+      purged: `${A}:1-4`,
+      expected: { before: `${A}:1-5` },
+    },
+    {
+      name: "records purged transactions as a gap",
+      known: `${A}:1-5`,
+      executed: `${A}:1-9,${B}:1-2`,
+      purged: `${A}:1-7`,
+      expected: { before: `${A}:1-5`, lost: `${A}:6-7` },
+    },
+    {
+      name: "reports archived transactions that the primary lacks",
+      known: `${A}:1-5`,
+      executed: `${A}:1-3,${B}:1-2`,
+      purged: `${A}:1`,
+      expected: { before: `${A}:1-5`, undone: `${A}:4-5` },
+    },
+  ];
+  test.each(cases)("$name", ({ known, bases = [], executed, purged = "", expected }) => {
+    const { before, lost, undone } = computeArchiveStartPoint(
+      known === undefined ? undefined : parseGtidSet(known),
+      bases.map(parseGtidSet),
+      { gtids: parseGtidSet(executed), purged: parseGtidSet(purged) },
+    );
+    const got = { before: formatGtidSet(before), lost: formatGtidSet(lost), undone: formatGtidSet(undone) };
+    expect(got).toEqual({ lost: "", undone: "", ...expected });
+  });
+});
+
+describe("recovery window of a generated history", () => {
+  const seeds = Array.from({ length: 500 }, (_, at) => at + 1);
+  const generateCase = (seed: number) => {
+    const next = createSeededRandom(seed);
+    const made = generateArchiveHistory(next);
+    const { pieces, reached, count } = made;
+    const standing: ArchiveProgress = { first: pieces[0], last: pieces.at(-1), reached, bytes: 0 };
+    const since = new Date(Date.parse(getSampleCommitTime(Math.floor(next() * count))));
+    const all = Array.from({ length: count }, (_, at) => at + 1);
+    return {
+      ...made,
+      standing,
+      since,
+      all,
+      window: computeRecoveryWindow(made.bases, buildArchiveOutline(standing), since),
+    };
+  };
+
+  test("every point in the window is restorable, and no later point is", () => {
+    for (const seed of seeds) {
+      const { bases, pieces, all, window } = generateCase(seed);
+      const can = all.filter((each) => isTransactionRestorable(each, bases, pieces)).map(getSampleCommitTime);
+      const { from = "", to = "" } = window;
+      const named = all.map(getSampleCommitTime).filter((each) => each >= from && each <= to);
+      expect(can, `seed ${seed}`).toEqual(expect.arrayContaining(named));
+      expect(
+        can.filter((each) => each > to),
+        `seed ${seed}`,
+      ).toEqual([]);
+    }
+  });
+
+  test("pruning keeps every point in the retention period restorable", async () => {
+    let gone = 0;
+    for (const seed of seeds) {
+      const { bases, pieces, all, since, standing, window } = generateCase(seed);
+      const kept = bases.filter(({ path }) => window.needs.includes(path));
+      const oldest = kept.find(({ path }) => path === window.needs[0]);
+      const read = (number: number) => Promise.resolve(pieces[number - 1]);
+      const from = oldest ? await findFirstNeededSegment(read, standing, oldest) : 0;
+      const left = pieces.filter(({ number }) => number >= from);
+      gone += pieces.length - left.length;
+      const recent = all.filter((each) => getSampleCommitTime(each) >= since.toISOString());
+      const can = (...by: [typeof bases, typeof pieces]) =>
+        recent.filter((each) => isTransactionRestorable(each, ...by));
+      expect(can(kept, left), `seed ${seed}`).toEqual(can(bases, pieces));
+    }
+    expect(gone).toBeGreaterThan(seeds.length);
+  });
+
+  test("reports a gap until a backup contains the lost transactions", () => {
+    const { bases, window, standing } = generateCase(
+      seeds.find((seed) => generateCase(seed).window.gap !== undefined) ?? 0,
+    );
+    const { gap } = window;
+    const later = {
+      path: "later",
+      gtids: standing.reached?.gtids ?? "",
+      endedAt: standing.reached?.at ?? "",
+    };
+    expect(gap).toEqual(standing.last?.gaps?.at(-1));
+    expect(
+      computeRecoveryWindow([...bases, later], buildArchiveOutline(standing), new Date()).gap,
+    ).toBeUndefined();
+  });
+});
+
+describe("archive pruning", () => {
+  const objects = (...names: readonly string[]) =>
+    names.map((key) => ({ key, bytes: 1, storedAt: new Date(0) }));
+  const data = (number: number, id = "aa"): string => `000000000${number}-${id}.binlog.zst`;
+  const json = (number: number): string => `000000000${number}.json`;
+
+  test("selects only the objects of segments before the first needed one, including unlisted manifests", () => {
+    const there = objects(data(1), json(2), data(2), json(3), data(3), data(4), "reached.json", "mine.txt");
+    expect(selectObjectsToPrune(there, 3)).toEqual({
+      manifests: [json(1), json(2)],
+      data: [data(1), data(2)],
+    });
+    expect(selectObjectsToPrune(there, 0)).toEqual({ manifests: [], data: [] });
+    expect(selectObjectsToPrune(there, 1)).toEqual({ manifests: [], data: [] });
+    expect(selectObjectsToPrune([], 3)).toEqual({ manifests: [], data: [] });
+  });
+
+  test("finds segments that have more than one data object", () => {
+    const there = objects(json(1), data(1), data(1, "bb"), json(2), data(2), data(3), data(3, "bb"));
+    expect([...findDuplicateSegmentData(there)]).toEqual([
+      [1, [data(1), data(1, "bb")]],
+      [3, [data(3), data(3, "bb")]],
+    ]);
+  });
+});

@@ -1,0 +1,117 @@
+/** Finds the segments that were archived, but whose objects are now missing or have the wrong size. */
+import { formatGtidSet } from "../../api/mysql/gtid";
+import type { ArchiveSegment } from "../../api/wire/archive";
+import type { ArchiveGap } from "../../api/wire/archiveState";
+import type { StoredObject } from "../store/store";
+import { getGtidsBeforeSegment, type ArchiveListing } from "../repository/archive/archiveProgress";
+import {
+  formatManifestName,
+  groupSegmentData,
+  ignoreInvalidSegment,
+  type BinlogSegmentStore,
+} from "../repository/archive/segments";
+import { getGtidsAfterSegment } from "../repository/archive/startPoint";
+
+/** Archiving pauses during a check, so a new process spreads the manifests of a long archive over several. */
+const MAX_READS_PER_CHECK = 2_000;
+const MAX_CONCURRENT_READS = 16;
+
+/** What a manifest says about its data. Both fields are absent if the manifest is missing or invalid. */
+interface ExpectedData extends Partial<Pick<ArchiveSegment, "data" | "bytes">> {
+  /** The size and time of the manifest that was read. */
+  readonly version: string;
+}
+
+export interface HoleCheckResult {
+  /** Oldest first. */
+  readonly holes: readonly ArchiveGap[];
+  /** False if the sizes of some segments are still to be checked. */
+  readonly isComplete: boolean;
+}
+
+export class ArchiveHoleFinder {
+  private expected = new Map<number, ExpectedData>();
+  /** The lowest number that this process has seen and has not pruned. */
+  private start = Infinity;
+
+  constructor(private readonly maxReads = MAX_READS_PER_CHECK) {}
+
+  /** Records that the segments before this one are deleted on purpose. */
+  recordPruning(firstKept: number): void {
+    this.start = firstKept;
+  }
+
+  async check(segments: BinlogSegmentStore, listing: ArchiveListing): Promise<HoleCheckResult> {
+    const isComplete = await this.readManifests(segments, listing);
+    const data = groupSegmentData(listing.objects);
+    const intact = listing.numbers.filter((number) => this.hasData(number, data.get(number) ?? []));
+    const last = listing.numbers.at(-1) ?? 0;
+    this.start = [...data.keys(), ...listing.numbers].reduce((a, b) => Math.min(a, b), this.start);
+    const holes: ArchiveGap[] = [];
+    let firstMissing = this.start;
+    for (const number of [...intact, last + 1]) {
+      if (firstMissing < number) holes.push(await describeHole(segments, { firstMissing, number, last }));
+      firstMissing = number + 1;
+    }
+    return { holes, isComplete };
+  }
+
+  private hasData(number: number, stored: readonly StoredObject[]): boolean {
+    const expected = this.expected.get(number);
+    if (expected === undefined) return stored.length > 0;
+    return stored.some(({ key, bytes }) => key === expected.data && bytes === expected.bytes);
+  }
+
+  /** Reads the manifests that are new or have changed, newest first. @returns whether none is left */
+  private async readManifests(
+    segments: BinlogSegmentStore,
+    { objects, numbers }: ArchiveListing,
+  ): Promise<boolean> {
+    const versions = new Map(
+      objects.map(({ key, bytes, storedAt }) => [key, `${bytes} ${storedAt.getTime()}`]),
+    );
+    const getVersion = (number: number): string => versions.get(formatManifestName(number)) ?? "";
+    const present = new Set(numbers);
+    this.expected = new Map(
+      [...this.expected].filter(
+        ([number, { version }]) => present.has(number) && version === getVersion(number),
+      ),
+    );
+    const unread = numbers.filter((number) => !this.expected.has(number));
+    const batch = unread.slice(-this.maxReads);
+    while (batch.length > 0)
+      await Promise.all(
+        batch.splice(-MAX_CONCURRENT_READS).map(async (number) => {
+          const segment = await segments.read(number).catch(ignoreInvalidSegment);
+          this.expected.set(number, {
+            version: getVersion(number),
+            data: segment?.data,
+            bytes: segment?.bytes,
+          });
+        }),
+      );
+    return unread.length <= this.maxReads;
+  }
+}
+
+interface MissingRange {
+  readonly firstMissing: number;
+  /** The first segment after the range, which does not exist yet if the range includes `last`. */
+  readonly number: number;
+  readonly last: number;
+}
+
+async function describeHole(
+  segments: BinlogSegmentStore,
+  { firstMissing, number, last }: MissingRange,
+): Promise<ArchiveGap> {
+  const previous = await segments.read(firstMissing - 1).catch(ignoreInvalidSegment);
+  const next = await segments.read(Math.min(number, last));
+  if (next === undefined)
+    throw new Error(`binary log segment ${number} was deleted while it was being checked`);
+  const [gtids, until] =
+    number > last
+      ? [getGtidsAfterSegment(next), next.lastCommit]
+      : [getGtidsBeforeSegment(next), next.firstCommit];
+  return { gtids: formatGtidSet(gtids), after: previous?.lastCommit, until, number, firstMissing };
+}

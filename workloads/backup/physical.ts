@@ -1,0 +1,188 @@
+/**
+ * Takes a physical backup: clones one instance with remote CLONE, verifies the copy by starting mysqld on it,
+ * and uploads it in parts with the manifest last. The instance's own mysqld only sends the data.
+ */
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import type { BackupJobConfig, DumpManifest, BackupManifest } from "../../api/wire/backups";
+import { parseGtidSet } from "../../api/mysql/gtid";
+import { readBackupCommitStamp } from "../binlog/commitStamps";
+import { readBackupKey, signManifest } from "../repository/catalog/encryption";
+import {
+  joinObjectKey,
+  BACKUP_MANIFEST_FILE,
+  describeMissingBackupParts,
+} from "../repository/catalog/layout";
+import { formatBackupManifest } from "../repository/catalog/manifest";
+import { RetentionPolicyError, type BackupObjectStore } from "../store/store";
+import { cloneIntoDirectory } from "../dataDirectory/clone";
+import { readDataKeyFingerprint } from "../dataDirectory/encryptionKeyCheck";
+import { connectToCloneDonor, readReplicationCredentials, type CloneDonor } from "../dataDirectory/donor";
+import {
+  deleteStoredBackup,
+  listStoreObjects,
+  readBackupManifest,
+} from "../repository/backups/storedBackups";
+import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqldConfig } from "../job/mysqld";
+import type { JobProgressTracker } from "../job/progress";
+import { verifyCopiedData } from "../dataDirectory/verify";
+import { uploadDataDirectory, type UploadContext } from "../repository/transfer/upload";
+
+export interface BackupJobDependencies {
+  readonly store: BackupObjectStore;
+  readonly progress: JobProgressTracker;
+  /** Aborts when the Job is terminated. */
+  readonly signal: AbortSignal;
+}
+
+/** Limits the deletion of a failed backup's objects, because the pod may be terminating. */
+const CLEANUP_TIMEOUT_MS = 5_000;
+
+export const takePhysicalBackup = (
+  config: BackupJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<BackupManifest> =>
+  runBackupOnce(config, dependencies, { read: readBackupManifest, create: copyAndStore });
+
+/** The steps that differ between backup methods. */
+interface BackupMethod<Of extends BackupJobConfig, Made> {
+  read(store: BackupObjectStore, path: string): Promise<Made | undefined>;
+  create(work: BackupAttempt<Of>): Promise<Made>;
+}
+
+/**
+ * Takes the backup unless an earlier attempt completed it. After a failure, removes its data from the scratch
+ * folder and the store.
+ */
+export async function runBackupOnce<Of extends BackupJobConfig, Made>(
+  config: Of,
+  around: BackupJobDependencies,
+  { read, create: make }: BackupMethod<Of, Made>,
+): Promise<Made> {
+  const { store, signal } = around;
+  const { path, scratch } = config;
+  const done = await read(store, path);
+  if (done !== undefined) return done;
+  const key = await readBackupKey(config.key);
+  const account = await readReplicationCredentials(config.account);
+  await assertWritable(store, path);
+  const data = join(scratch, "data");
+  try {
+    await rm(data, { recursive: true, force: true });
+    return await make({ config, around, key, account, data });
+  } catch (error) {
+    const timeout = new Promise((resolve) => setTimeout(resolve, CLEANUP_TIMEOUT_MS).unref());
+    await Promise.race([deleteStoredBackup(store, path).catch(() => undefined), timeout]);
+    signal.throwIfAborted();
+    throw error;
+  } finally {
+    await rm(data, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Tests write access before any instance is contacted, and deletes the leftovers of an earlier attempt. The
+ * test object stays if a retention policy forbids deleting it.
+ */
+async function assertWritable(store: BackupObjectStore, path: string): Promise<void> {
+  const begun = joinObjectKey(path, "begun");
+  await deleteStoredBackup(store, path);
+  await store.put(begun, Readable.from([Buffer.from("")]));
+  await store.delete([begun]).catch((error: unknown) => {
+    if (!(error instanceof RetentionPolicyError)) throw error;
+  });
+}
+
+export interface BackupAttempt<Of extends BackupJobConfig = BackupJobConfig> {
+  readonly config: Of;
+  readonly around: BackupJobDependencies;
+  readonly key: Buffer | undefined;
+  readonly account: Awaited<ReturnType<typeof readReplicationCredentials>>;
+  readonly data: string;
+}
+
+export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "options"> {
+  /** The mysqld that can open the copy. */
+  readonly program: JobMysqldConfig;
+  readonly begunAt: string;
+  /** A clone contains the transactions that were committed until shortly before it finished. */
+  readonly dataAt: string;
+}
+
+/** Clones the source instance into `data`. */
+export async function cloneBackupSource({
+  config,
+  around,
+  account,
+  data,
+}: BackupAttempt): Promise<ClonedBackupSource> {
+  const { progress, signal } = around;
+  const begunAt = new Date().toISOString();
+  const program = buildJobMysqldConfig(config, signal, progress);
+  const donor = await connectToCloneDonor(config, account);
+  progress.phase("copying");
+  await cloneIntoDirectory(data, { program, config, account, donor, progress }).finally(() => donor.close());
+  progress.phase("checking");
+  return {
+    program,
+    begunAt,
+    dataAt: new Date().toISOString(),
+    version: donor.version,
+    options: donor.options,
+  };
+}
+
+async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
+  const { config, around, key, data } = work;
+  const { program, begunAt, dataAt, version, options } = await cloneBackupSource(work);
+  const copy = { program, datadir: data, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } };
+  const { gtids } = await verifyCopiedData(copy, config.source.instance);
+  const keyFingerprint = await readDataKeyFingerprint(data);
+  const lastTransaction = await readBackupCommitStamp(config, parseGtidSet(gtids), begunAt);
+  const { format, ...stored } = await uploadDataDirectory(data, work);
+  const { clusterId, cluster, namespace, backup, source } = config;
+  const manifest: BackupManifest = {
+    format,
+    clusterId,
+    cluster,
+    namespace,
+    backup,
+    gtids,
+    version,
+    source: source.instance,
+    begunAt,
+    dataAt,
+    endedAt: new Date().toISOString(),
+    ...stored,
+    options,
+    ...(keyFingerprint && { closedBy: keyFingerprint }),
+    ...(lastTransaction && { lastTransaction }),
+  };
+  return storeBackupManifest(manifest, { config, around, key });
+}
+
+/** Stores the manifest, which completes the backup. @returns the manifest, signed if there is a key */
+export async function storeBackupManifest<Made extends BackupManifest | DumpManifest>(
+  manifest: Made,
+  {
+    config: { path, isGuest },
+    around: { store, signal },
+    key,
+  }: UploadContext & { readonly config: Pick<BackupJobConfig, "isGuest"> },
+): Promise<Made> {
+  const parts = [...manifest.parts, ...(manifest.pageHashes ?? [])];
+  const missing = describeMissingBackupParts(path, { parts }, await listStoreObjects(store, path));
+  if (missing.length > 0) throw new Error(`the store has lost uploaded data: ${missing.join("; ")}`);
+  signal.throwIfAborted();
+  const marked = { ...manifest, ...(isGuest && { isGuest }) };
+  const signed = key === undefined ? marked : signManifest({ ...marked, path }, key);
+  if (
+    !(await store.putIfAbsent(
+      joinObjectKey(path, BACKUP_MANIFEST_FILE),
+      Buffer.from(formatBackupManifest(signed)),
+    ))
+  )
+    throw new Error(`another backup was stored at ${path} while this backup was running`);
+  return signed;
+}

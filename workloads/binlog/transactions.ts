@@ -1,0 +1,62 @@
+/** Reads the transaction headers in a binary log stream and skips the bodies, whatever their size. */
+import {
+  parseBinlogEventHeader,
+  EVENT_HEADER_BYTES,
+  GTID_EVENT_TYPES,
+  BINLOG_MAGIC,
+  parseTransactionHeader,
+} from "../../api/mysql/binlog";
+import { EMPTY_GTID_SET, parseGtidSet, unionGtidSets, type GtidSet } from "../../api/mysql/gtid";
+import { ByteReader } from "./byteReader";
+import type { ArchivedCommit, SegmentScanResult } from "../repository/archive/history";
+
+export interface BinlogTransactionExtent extends ArchivedCommit {
+  /** The transaction's first byte. `end` is the byte after its last. */
+  readonly offset: number;
+  readonly end: number;
+}
+
+/** @throws Error if the stream is not a binary log */
+export async function* readBinlogTransactions(
+  source: AsyncIterable<Buffer>,
+): AsyncGenerator<BinlogTransactionExtent> {
+  const bytes = new ByteReader(source);
+  try {
+    const magic = await bytes.take(BINLOG_MAGIC.length);
+    if (magic?.equals(BINLOG_MAGIC) !== true) throw new Error("the data is not a binary log");
+    for (;;) {
+      const { offset } = bytes;
+      const header = await bytes.take(EVENT_HEADER_BYTES);
+      if (header === undefined) return;
+      const { type, length } = parseBinlogEventHeader(header);
+      const body = GTID_EVENT_TYPES.has(type) ? await bytes.take(length - EVENT_HEADER_BYTES) : undefined;
+      const head = body && parseTransactionHeader(type, body);
+      const end = offset + (head?.bytes ?? length);
+      if (head) yield { gtid: head.gtid, committed: head.committed, offset, end };
+      await bytes.skipTo(end);
+    }
+  } finally {
+    await bytes.close();
+  }
+}
+
+/** GTIDs are merged in batches, because every merge copies the set. */
+const MERGE_BATCH_SIZE = 1_000;
+
+/** Collects the transactions before the first one for which `isBeyond` returns true. */
+export async function scanBinlogSegment(
+  source: AsyncIterable<Buffer>,
+  isBeyond: (transaction: ArchivedCommit) => boolean,
+): Promise<SegmentScanResult> {
+  let gtids: GtidSet = EMPTY_GTID_SET;
+  const names: string[] = [];
+  const fold = (): GtidSet => (gtids = unionGtidSets(gtids, parseGtidSet(names.splice(0).join(","))));
+  let last: BinlogTransactionExtent | undefined;
+  for await (const transaction of readBinlogTransactions(source)) {
+    const own = last && { lastCommit: last.committed };
+    if (isBeyond(transaction)) return { gtids: fold(), end: transaction.offset, ...own };
+    if (names.push(transaction.gtid) >= MERGE_BATCH_SIZE) fold();
+    last = transaction;
+  }
+  return { gtids: fold(), ...(last && { lastCommit: last.committed }) };
+}

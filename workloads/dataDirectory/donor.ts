@@ -1,0 +1,138 @@
+/** Reads the settings of the instance that a backup is cloned from, and monitors its liveness. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
+import type { BackupJobConfig } from "../../api/wire/backups";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { extractPatchVersion } from "../../api/mysql/versions";
+import type { DataFormatOption } from "../repository/catalog/options";
+import type { JobMysqldOptions } from "../job/mysqld";
+
+const CONNECT_TIMEOUT_MS = 10_000;
+const PING_INTERVAL_MS = 2_000;
+/** Long enough for a busy server. A failed server closes the connection or never responds. */
+const PING_TIMEOUT_MS = 15_000;
+
+export interface ReplicationCredentials {
+  readonly username: string;
+  readonly password: string;
+}
+
+/** MySQL's defaults for the options that must match the donor's in order to read its data. */
+const DATA_FORMAT_DEFAULTS: Readonly<Record<DataFormatOption, string>> = {
+  lower_case_table_names: "0",
+  innodb_page_size: "16384",
+  innodb_data_file_path: "ibdata1:12M:autoextend",
+};
+
+/** CLONE requires these options to match on both servers, although the data does not depend on them. */
+const COMPARED = ["character_set_server", "collation_server", "character_set_filesystem"] as const;
+
+export interface CloneDonor {
+  readonly version: string;
+  readonly options: JobMysqldOptions;
+  /** Further options that the recipient must share with the donor. */
+  readonly compared: JobMysqldOptions;
+  /** The donor's plugin libraries, all of which CLONE requires on the recipient. */
+  readonly plugins: readonly string[];
+  /** Rejects as soon as the donor becomes unavailable. */
+  readonly gone: Promise<never>;
+  /** Opens another connection. */
+  connect(): Promise<Connection>;
+  close(): void;
+}
+
+/** Reads the replication account from a mounted Secret. */
+export async function readReplicationCredentials(folder: string): Promise<ReplicationCredentials> {
+  const read = async (key: string): Promise<string> => (await readFile(join(folder, key), "utf8")).trim();
+  return { username: await read("repl-username"), password: await read("repl-password") };
+}
+
+/** @throws Error naming the instance and why it cannot be read */
+export async function connectToCloneDonor(
+  { source, tls }: Pick<BackupJobConfig, "source" | "tls">,
+  account: ReplicationCredentials,
+): Promise<CloneDonor> {
+  const { host, port, instance } = source;
+  const ca = await readFile(join(tls, "ca.crt"));
+  const connect = (): Promise<Connection> =>
+    createConnection({
+      host,
+      port,
+      user: account.username,
+      password: account.password,
+      ssl: { ca, verifyIdentity: source.isNamed === true },
+      connectTimeout: CONNECT_TIMEOUT_MS,
+    });
+  try {
+    const connection = await connect();
+    const watched = watchLiveness(connection);
+    try {
+      return { ...(await Promise.race([readDonorSettings(connection), watched.gone])), ...watched, connect };
+    } catch (error) {
+      watched.close();
+      throw error;
+    }
+  } catch (error) {
+    const remedy = "Check that its pod is running. A new backup will choose another member";
+    throw new Error(`cannot read from ${instance}: ${getErrorMessage(error)}. ${remedy}`, { cause: error });
+  }
+}
+
+type DonorSettings = Pick<CloneDonor, "version" | "options" | "compared" | "plugins">;
+
+async function readDonorSettings(connection: Connection): Promise<DonorSettings> {
+  const names = Object.keys(DATA_FORMAT_DEFAULTS) as DataFormatOption[];
+  const columns = [...names, ...COMPARED].map((name) => `@@GLOBAL.${name} ${name}`).join(", ");
+  const [[row]] = await connection.query<RowDataPacket[]>(`SELECT VERSION() version, ${columns}`);
+  const [plugins] = await connection.query<RowDataPacket[]>(
+    "SELECT DISTINCT plugin_library file FROM information_schema.plugins WHERE plugin_status = 'ACTIVE' AND plugin_library IS NOT NULL",
+  );
+  const valueOf = (name: string): string => String(row?.[name]);
+  const toOptions = (all: readonly string[]): JobMysqldOptions =>
+    Object.fromEntries(all.map((name) => [name, valueOf(name)]));
+  return {
+    version: extractPatchVersion(String(row?.["version"])) ?? String(row?.["version"]),
+    options: toOptions(names.filter((name) => valueOf(name) !== DATA_FORMAT_DEFAULTS[name])),
+    compared: toOptions(COMPARED),
+    plugins: plugins.map((plugin) => String(plugin["file"])),
+  };
+}
+
+/**
+ * CLONE waits five minutes for a failed donor, and indefinitely after a network partition. A second
+ * connection therefore pings the donor every two seconds.
+ */
+export function watchLiveness(connection: Connection): Pick<CloneDonor, "gone" | "close"> {
+  const pinging = new AbortController();
+  const { signal } = pinging;
+  const gone = new Promise<never>((_, reject) => {
+    const fail = (why: string): void => reject(new Error(`the donor became unavailable: ${why}`));
+    connection.on("error", (error) => fail(getErrorMessage(error)));
+    const ping = async (): Promise<void> => {
+      while (!signal.aborted) {
+        await sleep(PING_INTERVAL_MS, undefined, { signal });
+        const timeout = (async () => {
+          // Waits twice, because a Job that was itself suspended sees the response only after the first
+          // timer.
+          for (const ms of [PING_TIMEOUT_MS, PING_INTERVAL_MS]) await sleep(ms, undefined, { signal });
+          throw new Error(`no response within ${PING_TIMEOUT_MS / 1_000} s`);
+        })();
+        timeout.catch(() => undefined);
+        await Promise.race([connection.query("DO 0"), timeout]);
+      }
+    };
+    ping().catch((error: unknown) => {
+      if (!signal.aborted) fail(getErrorMessage(error));
+    });
+  });
+  gone.catch(() => undefined);
+  return {
+    gone,
+    close() {
+      pinging.abort();
+      connection.destroy();
+    },
+  };
+}

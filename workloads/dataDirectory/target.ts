@@ -1,0 +1,53 @@
+/**
+ * Restored data goes either into a volume's data directory or into a staging directory alongside the live
+ * data.
+ */
+import { mkdir, readdir, rm } from "node:fs/promises";
+import { basename, dirname, join, relative } from "node:path";
+import type { RestoreJobConfig } from "../../api/wire/backups";
+import { POD_PATHS } from "../../api/wire/paths";
+
+/** The fraction of a volume that is left free for the live server. */
+export const RESERVED_VOLUME_FRACTION = 0.05;
+
+export interface RestoreDestination {
+  readonly datadir: string;
+  /** The path of the marker that shows that the data is complete (api/wire/backups.ts). */
+  readonly note: string;
+}
+
+export function resolveRestoreDestination({
+  data,
+  beside,
+  joins,
+}: Pick<RestoreJobConfig, "data" | "beside" | "joins">): RestoreDestination {
+  const on = (path: string): string => join(data, relative(POD_PATHS.data, path));
+  return beside === true
+    ? { datadir: on(POD_PATHS.prepared), note: on(POD_PATHS.preparedNote) }
+    : { datadir: on(POD_PATHS.datadir), note: on(joins === true ? POD_PATHS.refilled : POD_PATHS.restored) };
+}
+
+/**
+ * Removes whatever an earlier restore staged, even if it is complete, because it may have had a different
+ * target.
+ */
+export async function clearStagedRestore({ datadir, note }: RestoreDestination): Promise<void> {
+  for (const left of [note, `${note}.tmp`, datadir]) await rm(left, { recursive: true, force: true });
+  await mkdir(dirname(datadir), { recursive: true, mode: 0o750 });
+}
+
+/** @throws Error if the volume has MySQL data or a member's agent state */
+export async function assertVolumeEmpty(data: string): Promise<void> {
+  for (const path of [POD_PATHS.datadir, POD_PATHS.agentState]) {
+    const folder = join(data, basename(path));
+    if (!(await isDirectoryEmptyOrMissing(folder)))
+      throw new Error(`${folder} already contains data. A backup can only be restored to an empty volume`);
+  }
+}
+
+export async function isDirectoryEmptyOrMissing(folder: string): Promise<boolean> {
+  return readdir(folder).then(
+    (names) => names.length === 0,
+    (error: NodeJS.ErrnoException) => error.code === "ENOENT",
+  );
+}

@@ -1,0 +1,134 @@
+/** Verifies a copy before it becomes a backup: mysqld opens it, and every InnoDB page passes its checksum. */
+import { createReadStream } from "node:fs";
+import { join } from "node:path";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { KeyringManager } from "../../lib/keyring/manager";
+import { checkTablespace, type CorruptPage, type MasterKeyLookup } from "./pages/tablespace";
+import { listDataDirectory } from "../repository/backups/tar";
+import {
+  COPIED_DATA_MYSQLD_OPTIONS,
+  JobMysqld,
+  type JobMysqldOptions,
+  type JobMysqldConfig,
+} from "../job/mysqld";
+import { inspectDataDirectory, type DataDirectorySummary } from "./inspectData";
+
+const CHUNK_BYTES = 2 ** 20;
+const TABLESPACE_FILE = /\.ib[du]$|^undo_\d+$/;
+
+const FAULTS: Readonly<Record<CorruptPage["fault"], string>> = {
+  checksum: "does not match its checksum",
+  misplaced: "holds the content of another page",
+  zeroed: "is in use but contains only zeros",
+  truncated: "is in use but lies beyond the end of the file",
+  header: "is not a valid tablespace header",
+  key: "is marked as encrypted, but the keyring has no key for it",
+};
+
+export interface CopiedDataDirectory {
+  readonly program: JobMysqldConfig;
+  readonly datadir: string;
+  readonly options: JobMysqldOptions;
+}
+
+type Corruption = CorruptPage & { readonly file: string };
+
+/**
+ * Pages are checked after recovery and a clean shutdown, when none can be half written.
+ * @param instance the instance that was copied. @throws Error naming the table and page, or mysqld's reason
+ */
+export async function verifyCopiedData(
+  copy: CopiedDataDirectory,
+  instance: string,
+): Promise<DataDirectorySummary> {
+  const opened = await inspectDataDirectory(copy.program, copy.datadir, copy.options).catch(
+    async (cause: unknown) => {
+      // mysqld aborts when it reads a corrupt page, and does not name the table.
+      const found = await findCorruptPage(copy).catch(() => undefined);
+      if (found === undefined) throw cause;
+      throw new Error(
+        `mysqld cannot open the copy of ${instance}, in which ${describeCorruption(found)}: ${getErrorMessage(cause)}`,
+        {
+          cause,
+        },
+      );
+    },
+  );
+  const found = await findCorruptPage(copy);
+  if (found === undefined) return opened;
+  const table = await lookUpTable(copy, found).catch(() => undefined);
+  throw new Error(
+    `the copy of ${instance} is corrupt: ${describeCorruption(found, table)}. Take a backup of another instance, and rebuild ${instance} if that one succeeds`,
+  );
+}
+
+/** Returns the first corrupt page of the data directory. No mysqld may be running on it. */
+export async function findCorruptPage({
+  program,
+  datadir,
+  options,
+}: CopiedDataDirectory): Promise<Corruption | undefined> {
+  const { command, encryption, signal, progress } = program;
+  const keys: MasterKeyLookup = encryption
+    ? await new KeyringManager({ datadir, command, encryption }).loadBinlogKeys()
+    : () => undefined;
+  async function* read(files: readonly string[], bytes: number): AsyncGenerator<Buffer> {
+    // A full buffer for each of many small files would keep the garbage collector busy.
+    const highWaterMark = Math.min(CHUNK_BYTES, bytes + 1);
+    for (const file of files)
+      for await (const chunk of createReadStream(join(datadir, file), {
+        highWaterMark,
+        signal,
+      })) {
+        progress?.add((chunk as Buffer).length);
+        yield chunk;
+      }
+  }
+  // The system tablespace may span several files, listed as "name:size;name:size".
+  const system = (options["innodb_data_file_path"] ?? "ibdata1")
+    .split(";")
+    .map((one) => one.replace(/:.*/, ""));
+  const entries = await listDataDirectory(datadir);
+  const others = entries.filter((one) => !one.isDirectory && TABLESPACE_FILE.test(one.name));
+  const checked = [...entries.filter(({ name }) => system.includes(name)), ...others];
+  progress?.phase(
+    "checking",
+    checked.reduce((sum, { bytes }) => sum + bytes, 0),
+  );
+  const tablespaces = others.map(({ name, bytes }) => ({ files: [name], bytes }));
+  for (const { files, bytes } of [{ files: system, bytes: Infinity }, ...tablespaces]) {
+    const { corrupt } = await checkTablespace(read(files, bytes), keys);
+    if (corrupt) return { ...corrupt, file: files.join(", ") };
+  }
+  return undefined;
+}
+
+/** A shared tablespace holds many tables, and only the data dictionary knows which one owns an index. */
+async function lookUpTable(
+  copy: CopiedDataDirectory,
+  { file, indexId }: Corruption,
+): Promise<string | undefined> {
+  if (indexId === undefined || file.includes("/")) return undefined;
+  const server = await JobMysqld.start(copy.program, copy.datadir, {
+    ...copy.options,
+    ...COPIED_DATA_MYSQLD_OPTIONS,
+  });
+  try {
+    const [row] = await server.query(
+      `SELECT t.name name FROM information_schema.innodb_indexes i JOIN information_schema.innodb_tables t USING (table_id) WHERE i.index_id = ${indexId}`,
+    );
+    return row && String(row["name"]);
+  } finally {
+    await server.kill();
+  }
+}
+
+/** @param innodbName "database/table", as InnoDB writes it in file names */
+export function describeCorruption({ file, page, fault }: Corruption, innodbName = file): string {
+  const [, database, table] = /^([^/]+)\/([^/#.]+)/.exec(innodbName) ?? [];
+  const decoded = `${database}.${table}`.replace(/@([0-9a-f]{4})/g, (_, code: string) =>
+    String.fromCharCode(Number.parseInt(code, 16)),
+  );
+  const owner = table === undefined ? `tablespace ${file}` : `table ${decoded} (file ${file})`;
+  return `page ${page} of ${owner} ${FAULTS[fault]}`;
+}

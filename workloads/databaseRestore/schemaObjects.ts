@@ -1,0 +1,69 @@
+/** Reads the stored objects, routine privileges and options of the databases or tables of a restore. */
+import type { SqlResultRow } from "../job/mysqld";
+import { buildTableCondition, dropForeignKey, isForeignKey, readForeignKeysFrom } from "./foreignKeys";
+import type { SqlQueryFunction } from "./primary";
+import {
+  buildRoutineGrantStatement,
+  formatSqlStringList,
+  readStoredObjectDefinitions,
+  buildRoutineGrantsQuery,
+  buildDropObjectStatement,
+  buildStoredObjectsQuery,
+  type StoredObjectDefinition,
+} from "./storedObjects";
+import type { DatabaseCharsetOptions, RestoreScope, SchemaObjects } from "./record";
+
+const buildOptionsQuery = (databases: readonly string[]): string =>
+  `SELECT schema_name name, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata WHERE schema_name IN (${formatSqlStringList(databases)}) ORDER BY 1`;
+
+/** Unlike the definitions of stored programs and views, this list can be read under LOCK TABLES. */
+export interface StoredObjectList {
+  /** The stored programs and views, as `buildStoredObjectsQuery` returns them. */
+  readonly rows: readonly SqlResultRow[];
+  /** Empty for entire databases, whose foreign keys move with the tables. */
+  readonly foreignKeys: readonly StoredObjectDefinition[];
+}
+
+export async function listStoredObjects(
+  query: SqlQueryFunction,
+  { names, tables }: RestoreScope,
+): Promise<StoredObjectList> {
+  if (!tables) return { rows: await query(buildStoredObjectsQuery(names)), foreignKeys: [] };
+  const rows = await query(
+    `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, CAST(created AS CHAR) altered FROM information_schema.triggers
+     WHERE ${buildTableCondition("event_object_schema, event_object_table", tables)} ORDER BY db, action_order, name`,
+  );
+  return { rows, foreignKeys: await readForeignKeysFrom(query, tables) };
+}
+
+export async function readSchemaObjects(
+  query: SqlQueryFunction,
+  { names, tables }: RestoreScope,
+  { rows, foreignKeys }: StoredObjectList,
+): Promise<SchemaObjects> {
+  const options = await query(buildOptionsQuery(names));
+  return {
+    programs: [...foreignKeys, ...(await readStoredObjectDefinitions(query, rows))],
+    grants: tables ? [] : (await query(buildRoutineGrantsQuery(names))).map(buildRoutineGrantStatement),
+    databases: options.map(({ name, charset, collation }) => ({
+      name: String(name),
+      charset: String(charset),
+      collation: String(collation),
+    })),
+  };
+}
+
+/** Triggers and foreign keys belong to a table. They are dropped before it moves, and recreated afterwards. */
+export const isAttachedToTable = ({ kind }: StoredObjectDefinition): boolean =>
+  kind === "TRIGGER" || kind === "FOREIGN KEY";
+
+export async function dropAttachedObjects(
+  query: SqlQueryFunction,
+  objects: readonly StoredObjectDefinition[],
+): Promise<void> {
+  for (const object of objects.filter(isAttachedToTable))
+    await (isForeignKey(object) ? dropForeignKey(query, object) : query(buildDropObjectStatement(object)));
+}
+
+export const formatCharsetClause = (options: DatabaseCharsetOptions | undefined): string =>
+  options === undefined ? "" : ` CHARACTER SET ${options.charset} COLLATE ${options.collation}`;

@@ -1,0 +1,184 @@
+/**
+ * Restores selected databases or tables into a running cluster, from a backup or a later point in time. The
+ * entire backup is restored on a scratch volume, and the selection is then loaded into staging databases.
+ * Clients see no change until the swap (swap.ts).
+ */
+import type { RestoreJobConfig } from "../../api/wire/backups";
+import type { PartialRestoreConfig, TableSelection } from "../../api/wire/restore";
+import { buildStagingDatabaseName } from "../../api/wire/stagingDatabases";
+import type { BackupJobDependencies } from "../backup/physical";
+import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqld } from "../job/mysqld";
+import { startDumpSourceServer } from "../dump/sourceServer";
+import { createByteRateLimiter } from "../job/rateLimiter";
+import { restorePhysicalBackup, type PhysicalRestoreResult } from "../restore/physical";
+import { resolveRestoreDestination } from "../dataDirectory/target";
+import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "../dump/databases";
+import { loadSqlStream } from "../dump/load";
+import { streamDatabaseDump } from "../dump/read";
+import { findLogicalBackup, restoreLogicalBackup } from "../dump/restore";
+import { assertRestorable, assertSpaceForDatabases } from "./checks";
+import { dropSetAsideDatabases } from "./swap";
+import {
+  isFailoverError,
+  withPrimarySession,
+  readPrimaryLogin,
+  type PrimaryLogin,
+  type SqlQueryFunction,
+} from "./primary";
+import { createDatabaseRestoreRecord, readDatabaseRestoreRecord, type DatabaseRestoreRecord } from "./record";
+import { renameDatabasesForStaging } from "./renameForStaging";
+import { buildTableScope, lowerCaseSelection, measureTables, renameTablesForStaging } from "./selectTables";
+import { SWAP_SESSION_SETUP_SQL } from "./storedObjects";
+import { assertParentsExist } from "./tableChecks";
+
+/** A failover interrupts a load, which then starts again. */
+const MAX_LOAD_ATTEMPTS = 5;
+
+type RestoredSource = Pick<PhysicalRestoreResult, "path" | "gtids" | "restoredTo"> &
+  Pick<PhysicalRestoreResult, "manifest">;
+
+/** Loads the databases unless an earlier attempt has done so. A failure leaves no staged databases behind. */
+export async function stageRestoredDatabases(
+  config: PartialRestoreConfig,
+  dependencies: BackupJobDependencies,
+): Promise<RestoredSource> {
+  const { id, databases } = config;
+  const address = await readPrimaryLogin(config.login, {
+    signal: dependencies.signal,
+    clients: config.clients,
+  });
+  const { loaded, selection } = await withPrimarySession(address, async (query) => {
+    await query(SWAP_SESSION_SETUP_SQL);
+    const tables =
+      config.selection &&
+      ((await ignoresCase(query)) ? lowerCaseSelection(config.selection) : config.selection);
+    await assertRestorable(query, tables ? buildTableScope(tables) : { names: databases });
+    const found = await readDatabaseRestoreRecord(query, id);
+    // A killed Job may have loaded tables of an older backup or position, which this load would not replace.
+    if (!found) await dropSetAsideDatabases(query, id);
+    return { loaded: found?.record, selection: tables };
+  });
+  const restored = await restoreEntireBackup(config, dependencies);
+  // The newest backup or position may have moved on since an earlier Job loaded the databases.
+  if (loaded) return { ...(loaded.origin ?? restored), manifest: restored.manifest };
+  const program = buildJobMysqldConfig(config, dependencies.signal);
+  const options = { ...restored.manifest.options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
+  const { server } = await startDumpSourceServer(program, resolveRestoreDestination(config).datadir, options);
+  try {
+    await loadStagedDatabases(server, address, {
+      config,
+      selection,
+      around: dependencies,
+      brought: restored,
+    });
+  } finally {
+    await server.kill();
+  }
+  return restored;
+}
+
+/** A logical backup is also restored in full, because its views may depend on other databases. */
+export async function restoreEntireBackup(
+  config: RestoreJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<RestoredSource> {
+  const found = await findLogicalBackup(config, dependencies);
+  if (!found) return restorePhysicalBackup(config, dependencies);
+  const { gtids } = await restoreLogicalBackup(found, config, dependencies);
+  return { path: found.path, gtids, manifest: { ...found.manifest, format: 1 } };
+}
+
+interface LoadContext {
+  readonly config: PartialRestoreConfig;
+  /** The selected tables, spelt as the cluster stores their names. */
+  readonly selection: TableSelection | undefined;
+  readonly around: BackupJobDependencies;
+  readonly brought: RestoredSource;
+}
+
+async function loadStagedDatabases(
+  server: JobMysqld,
+  address: PrimaryLogin,
+  { config, selection, around: dependencies, brought: restored }: LoadContext,
+): Promise<void> {
+  const { id, room, bytesPerSecond, clients } = config;
+  const { progress, signal } = dependencies;
+  const { bytes, objects } = await server.inOneSession((query) =>
+    selection ? stageTables(query, id, selection) : stageDatabases(query, id, config.databases),
+  );
+  assertSpaceForDatabases(bytes, room);
+  const { path, gtids, restoredTo } = restored;
+  const record = { ...objects, origin: { path, gtids, restoredTo } };
+  const stagedNames = record.names.map((name) => buildStagingDatabaseName(id, "restored", name));
+  const pace = createByteRateLimiter(bytesPerSecond, signal);
+  const statements = async function* (): AsyncGenerator<Buffer> {
+    for await (const chunk of streamDatabaseDump({ server, signal, clients }, stagedNames)) {
+      await pace(chunk.length);
+      progress.add(chunk.length);
+      yield chunk;
+    }
+  };
+  const isRecorded = async (query: SqlQueryFunction): Promise<boolean> =>
+    (await readDatabaseRestoreRecord(query, id)) !== undefined;
+  for (let tries = 1; ; tries += 1) {
+    progress.phase("loading", bytes);
+    try {
+      // This waits for a primary, so that a failover does not use up all attempts immediately. The record
+      // shows that the load is complete, so nothing may be loaded again or dropped once it exists.
+      if (await withPrimarySession(address, isRecorded)) return;
+      const { tables } = record;
+      if (tables)
+        await withPrimarySession(address, async (query) => {
+          await query(SWAP_SESSION_SETUP_SQL);
+          await assertParentsExist(query, tables, record.restored.programs);
+        });
+      await loadSqlStream(address, statements());
+      return await withPrimarySession(address, (query) => createDatabaseRestoreRecord(query, id, record));
+    } catch (error) {
+      if (!signal.aborted && tries < MAX_LOAD_ATTEMPTS && isFailoverError(error)) continue;
+      await withPrimarySession(
+        { ...address, signal: AbortSignal.timeout(CLEANUP_TIMEOUT_MS) },
+        async (query) => {
+          if (!(await isRecorded(query))) await dropSetAsideDatabases(query, id);
+        },
+      ).catch(() => undefined);
+      signal.throwIfAborted();
+      throw error;
+    }
+  }
+}
+
+/** Limits the removal of a failed load, because the pod may be terminating. */
+const CLEANUP_TIMEOUT_MS = 8_000;
+
+/** The data that has its staging names on the scratch server. */
+interface StagedData {
+  readonly bytes: number;
+  readonly objects: DatabaseRestoreRecord;
+}
+
+async function stageDatabases(
+  query: SqlQueryFunction,
+  id: string,
+  wanted: readonly string[],
+): Promise<StagedData> {
+  const all = filterUserDatabases(await query(DATABASE_SIZES_QUERY));
+  const chosen = selectDatabases(all, wanted, { ignoresCase: await ignoresCase(query) });
+  const names = chosen.map(({ name }) => name);
+  const bytes = chosen.reduce((sum, one) => sum + one.bytes, 0);
+  return { bytes, objects: await renameDatabasesForStaging(query, id, names) };
+}
+
+async function stageTables(
+  query: SqlQueryFunction,
+  id: string,
+  selection: TableSelection,
+): Promise<StagedData> {
+  const bytes = await measureTables(query, selection.tables);
+  return { bytes, objects: await renameTablesForStaging(query, id, selection) };
+}
+
+async function ignoresCase(query: SqlQueryFunction): Promise<boolean> {
+  const [row] = await query("SELECT @@lower_case_table_names <> 0 ignored");
+  return Number(row?.["ignored"]) === 1;
+}

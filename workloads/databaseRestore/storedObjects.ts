@@ -1,0 +1,178 @@
+/**
+ * Reads and recreates stored objects: triggers, routines, views and events. MySQL cannot move a view, or a
+ * table with triggers, to another database, so they are saved as statements and recreated after the move.
+ */
+import { escape, escapeId } from "mysql2";
+import type { TableName } from "../../api/mysql/tableName";
+import { getErrorMessage } from "../../utils/errorMessage";
+import type { SqlResultRow } from "../job/mysqld";
+import type { SqlQueryFunction } from "./primary";
+
+const KINDS = ["FOREIGN KEY", "TRIGGER", "FUNCTION", "PROCEDURE", "VIEW", "EVENT"] as const;
+
+export interface StoredObjectDefinition {
+  readonly kind: (typeof KINDS)[number];
+  readonly db: string;
+  readonly name: string;
+  readonly sql: string;
+  /** The session variables with which the object was created. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+export const quoteSqlIdentifier = (name: string): string => escapeId(name, true);
+export const quoteTableName = ({ database, name }: TableName): string =>
+  `${quoteSqlIdentifier(database)}.${quoteSqlIdentifier(name)}`;
+export const formatSqlStringList = (names: readonly string[]): string =>
+  names.map((name) => escape(name)).join(", ");
+
+/** Builds a query that lists stored objects in creation order. `altered` changes whenever an object does. */
+export const buildStoredObjectsQuery = (databases: readonly string[]): string =>
+  [
+    `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, CAST(created AS CHAR) altered, action_order n FROM information_schema.triggers WHERE trigger_schema IN (${formatSqlStringList(databases)})`,
+    `SELECT routine_type, routine_schema, routine_name, CAST(last_altered AS CHAR), 0 FROM information_schema.routines WHERE routine_schema IN (${formatSqlStringList(databases)})`,
+    `SELECT 'VIEW', table_schema, table_name, SHA2(CONCAT(view_definition, definer, security_type), 256), 0 FROM information_schema.views WHERE table_schema IN (${formatSqlStringList(databases)})`,
+    `SELECT 'EVENT', event_schema, event_name, CONCAT(last_altered, status), 0 FROM information_schema.events WHERE event_schema IN (${formatSqlStringList(databases)})`,
+  ].join(" UNION ALL ") + " ORDER BY kind, db, n, name";
+
+/** Prepares a session for a swap. These settings also determine how view definitions are printed. */
+export const SWAP_SESSION_SETUP_SQL =
+  "SET SESSION sql_mode='', foreign_key_checks=0, character_set_results=utf8mb4, character_set_connection=utf8mb4";
+
+/** @param rows the result of `buildStoredObjectsQuery` */
+export async function readStoredObjectDefinitions(
+  query: SqlQueryFunction,
+  rows: readonly SqlResultRow[],
+): Promise<StoredObjectDefinition[]> {
+  const programs: StoredObjectDefinition[] = [];
+  for (const { kind, db, name } of rows) {
+    const qualifiedName = `${quoteSqlIdentifier(String(db))}.${quoteSqlIdentifier(String(name))}`;
+    const [row = {}] = await query(`SHOW CREATE ${String(kind)} ${qualifiedName}`);
+    programs.push(
+      parseDefinition(
+        { kind: kind as StoredObjectDefinition["kind"], db: String(db), name: String(name) },
+        row,
+      ),
+    );
+  }
+  return programs;
+}
+
+const SETTINGS = ["sql_mode", "collation_connection", "time_zone"];
+
+function parseDefinition(
+  what: Pick<StoredObjectDefinition, "kind" | "db" | "name">,
+  row: SqlResultRow,
+): StoredObjectDefinition {
+  const [, sql] =
+    Object.entries(row).find(([column]) => /^(Create |SQL Original Statement$)/.test(column)) ?? [];
+  if (typeof sql !== "string")
+    throw new Error(
+      `the restore account is not allowed to read the definition of ${what.kind} ${what.db}.${what.name}`,
+    );
+  const settings = SETTINGS.flatMap((name) => (row[name] === undefined ? [] : [[name, String(row[name])]]));
+  return { ...what, sql, settings: { sql_mode: "", ...Object.fromEntries(settings) } };
+}
+
+/** The statements must run in this order in one session. */
+export const buildCreateObjectStatements = ({
+  db,
+  sql,
+  settings,
+}: StoredObjectDefinition): readonly string[] => [
+  `USE ${quoteSqlIdentifier(db)}`,
+  `SET SESSION ${Object.entries(settings)
+    .map(([name, value]) => `${name}=${escape(value)}`)
+    .join(", ")}`,
+  sql,
+];
+
+/**
+ * @returns MySQL's reason for rejecting the object, or undefined on success
+ * @throws an error that a retry may overcome
+ */
+async function tryCreate(
+  query: SqlQueryFunction,
+  program: StoredObjectDefinition,
+): Promise<string | undefined> {
+  try {
+    for (const statement of buildCreateObjectStatements(program)) await query(statement);
+    return undefined;
+  } catch (error) {
+    if (!isPermanentStatementError(error)) throw error;
+    return `${program.kind.toLowerCase()} ${program.db}.${program.name}: ${getErrorMessage(error)}`;
+  }
+}
+
+/**
+ * Creates the objects in repeated passes, because views may depend on each other.
+ * @returns a message for each rejected object. A view that was already broken must not fail the restore.
+ */
+export async function createStoredObjects(
+  query: SqlQueryFunction,
+  programs: readonly StoredObjectDefinition[],
+): Promise<string[]> {
+  let remaining = KINDS.flatMap((kind) => programs.filter((one) => one.kind === kind));
+  for (;;) {
+    const refused: (readonly [StoredObjectDefinition, string])[] = [];
+    for (const program of remaining) {
+      const why = await tryCreate(query, program);
+      if (why !== undefined) refused.push([program, why]);
+    }
+    if (refused.length === 0 || refused.length === remaining.length) {
+      // The last object's settings, such as NO_BACKSLASH_ESCAPES, would change the meaning of later literals.
+      await query(SWAP_SESSION_SETUP_SQL);
+      return refused.map(([, why]) => why);
+    }
+    remaining = refused.map(([program]) => program);
+  }
+}
+
+/** Distinguishes an error returned by the server from a connection failure. */
+export const isMysqlServerError = (error: unknown): error is Error & { readonly errno: number } =>
+  error instanceof Error && "errno" in error && Number(error.errno) > 0 && "sqlState" in error;
+
+/** Errors that describe the server's state at that moment, not the statement. A retry may succeed. */
+const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
+  1021, // ER_DISK_FULL
+  1030, // ER_GET_ERRNO
+  1037, // Out of memory
+  1041, // ER_OUT_OF_RESOURCES
+  1053, // ER_SERVER_SHUTDOWN
+  1114, // ER_RECORD_FILE_FULL
+  1180, // ER_ERROR_DURING_COMMIT
+  1205, // ER_LOCK_WAIT_TIMEOUT
+  1213, // ER_LOCK_DEADLOCK
+  1290, // ER_OPTION_PREVENTS_STATEMENT
+  1317, // ER_QUERY_INTERRUPTED
+  1836, // ER_READ_ONLY_MODE
+  3032, // ER_SERVER_OFFLINE_MODE
+  3100, // ER_RUN_HOOK_ERROR
+  3101, // ER_TRANSACTION_ROLLBACK_DURING_COMMIT
+  3169, // ER_SESSION_WAS_KILLED
+  3989, // ER_SCHEMA_READ_ONLY
+]);
+
+/** Whether MySQL rejects the statement itself, so that the restore has to continue without it. */
+export const isPermanentStatementError = (error: unknown): boolean =>
+  isMysqlServerError(error) && !TRANSIENT_ERRORS.has(error.errno);
+
+export const buildDropObjectStatement = ({
+  kind,
+  db,
+  name,
+}: Pick<StoredObjectDefinition, "kind" | "db" | "name">): string =>
+  `DROP ${kind} IF EXISTS ${quoteSqlIdentifier(db)}.${quoteSqlIdentifier(name)}`;
+
+/** Privileges on routines must be saved, because MySQL revokes them when a routine is dropped. */
+export const buildRoutineGrantsQuery = (databases: readonly string[]): string =>
+  `SELECT db db, routine_name name, routine_type kind, user user, host host, proc_priv rights FROM mysql.procs_priv WHERE db IN (${formatSqlStringList(databases)})`;
+
+const GRANTABLE = ["Execute", "Alter Routine"];
+
+export function buildRoutineGrantStatement({ db, name, kind, user, host, rights }: SqlResultRow): string {
+  const all = String(rights).split(",");
+  const own = all.filter((one) => GRANTABLE.includes(one)).join(", ") || "USAGE";
+  const option = all.includes("Grant") ? " WITH GRANT OPTION" : "";
+  const on = `${String(kind)} ${quoteSqlIdentifier(String(db))}.${quoteSqlIdentifier(String(name))}`;
+  return `GRANT ${own} ON ${on} TO ${escape(String(user))}@${escape(String(host))}${option}`;
+}

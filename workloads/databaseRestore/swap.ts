@@ -1,0 +1,280 @@
+/**
+ * Swaps live databases or tables with staged ones by renaming all tables in one statement under a write lock.
+ * Clients wait briefly and see either all the old tables or all the new ones. If a Job is killed, the next Job
+ * finishes its work.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../api/wire/stagingDatabases";
+import type { SqlResultRow } from "../job/mysqld";
+import { buildTableCondition } from "./foreignKeys";
+import { planTableRenames, getOppositeDatabaseSet, type DatabaseSwapRequest } from "./moves";
+import { observeSwap } from "./observeSwap";
+import type { SqlQueryFunction } from "./primary";
+import {
+  isPermanentStatementError,
+  isMysqlServerError,
+  formatSqlStringList,
+  createStoredObjects,
+  quoteSqlIdentifier,
+  quoteTableName,
+  buildStoredObjectsQuery,
+  buildDropObjectStatement,
+  SWAP_SESSION_SETUP_SQL,
+  type StoredObjectDefinition,
+} from "./storedObjects";
+import {
+  readDatabaseRestoreRecord,
+  getRestoreRecordTable,
+  writeDatabaseRestoreRecord,
+  type DatabaseRestoreState,
+  type RestoreScope,
+  type SchemaObjects,
+  type DatabaseSwapState,
+} from "./record";
+import {
+  dropAttachedObjects,
+  formatCharsetClause,
+  isAttachedToTable,
+  listStoredObjects,
+  readSchemaObjects,
+} from "./schemaObjects";
+import { findLinkedTables } from "./tableChecks";
+
+/** Kept short because client statements queue behind a waiting lock. */
+const LOCK_TIMEOUT_SECONDS = 3;
+const RETRY_DELAY_MS = 5_000;
+const MAX_ATTEMPTS = 12;
+const LOCK_WAIT_TIMEOUT = 1205;
+
+/**
+ * Swaps in the restored or the previous databases, resuming an interrupted swap if there is one.
+ * @returns a message for each view or stored program that MySQL refuses to recreate
+ */
+export async function swapDatabases(
+  query: SqlQueryFunction,
+  wanted: DatabaseSwapRequest,
+): Promise<readonly string[]> {
+  const { id, take } = wanted;
+  await query(SWAP_SESSION_SETUP_SQL);
+  const to: DatabaseSwapState = take === "restored" ? "served" : "ready";
+  const found = await requireRecord(query, id);
+  if (found.standing !== to) await moveTablesWithRetries(query, wanted, found.record);
+  const now = await requireRecord(query, id);
+  return now.record.unsettled
+    ? recreateSchemaObjects(query, wanted, now, getOppositeDatabaseSet(take))
+    : (now.record.refused ?? []);
+}
+
+/** Repairs the live databases after a swap that was interrupted before their tables moved. */
+export async function abandonDatabaseSwap(
+  query: SqlQueryFunction,
+  id: string,
+  found: DatabaseRestoreState,
+): Promise<void> {
+  await query(SWAP_SESSION_SETUP_SQL);
+  await recreateSchemaObjects(query, { id, take: "former" }, found, "former");
+}
+
+async function requireRecord(query: SqlQueryFunction, id: string): Promise<DatabaseRestoreState> {
+  const found = await readDatabaseRestoreRecord(query, id);
+  if (!found)
+    throw new Error("the restored databases no longer exist: they were deleted outside this restore");
+  return found;
+}
+
+async function moveTablesWithRetries(
+  query: SqlQueryFunction,
+  wanted: DatabaseSwapRequest,
+  scope: RestoreScope,
+): Promise<void> {
+  // The record is read for each attempt, because an interrupted attempt saves the original schema objects in
+  // it.
+  for (
+    let tries = 1;
+    !(await tryMoveTables(query, wanted, await requireRecord(query, wanted.id)));
+    tries += 1
+  ) {
+    if (tries === MAX_ATTEMPTS)
+      throw new Error(
+        `cannot swap the tables of ${scope.names.join(", ")}: ${await describeLockHolders(query, wanted, scope)}`,
+      );
+    await sleep(RETRY_DELAY_MS);
+  }
+}
+
+const buildLockHoldersQuery = (condition: string): string =>
+  `SELECT t.processlist_id id, t.processlist_user user, t.processlist_host host, MIN(CONCAT(m.object_schema, '.', m.object_name)) what
+   FROM performance_schema.metadata_locks m JOIN performance_schema.threads t ON t.thread_id = m.owner_thread_id
+   WHERE m.object_type = 'TABLE' AND m.lock_status = 'GRANTED' AND t.processlist_id <> CONNECTION_ID()
+     AND ${condition}
+   GROUP BY 1, 2, 3 ORDER BY 1 LIMIT 3`;
+
+/** Returns a clause that explains why the tables could not be locked. */
+async function describeLockHolders(
+  query: SqlQueryFunction,
+  { id: restoreId, take }: DatabaseSwapRequest,
+  { names, tables }: RestoreScope,
+): Promise<string> {
+  const incoming = (await requireRecord(query, restoreId)).record[take]?.programs ?? [];
+  const condition = tables
+    ? buildTableCondition("m.object_schema, m.object_name", [
+        ...tables,
+        ...(await findLinkedTables(query, tables, incoming)),
+      ])
+    : `m.object_schema IN (${formatSqlStringList(names)})`;
+  const found = await query(buildLockHoldersQuery(condition));
+  if (found.length === 0) return "another session keeps changing the tables, views or stored programs";
+  const all = found.map(
+    ({ id, user, host, what }) => `connection ${id} (${user}@${host}) has an open transaction on ${what}`,
+  );
+  return `${all.join("; ")}. Kill the ${all.length === 1 ? "connection" : "connections"} or wait: the swap is retried automatically`;
+}
+
+/** @returns false if another session holds a lock on the tables or changed the schema concurrently */
+async function tryMoveTables(
+  query: SqlQueryFunction,
+  wanted: DatabaseSwapRequest,
+  { standing, record }: DatabaseRestoreState,
+): Promise<boolean> {
+  const { id, take } = wanted;
+  const observed = await observeSwap(query, wanted, record);
+  const current = { ...(await readSchemaObjects(query, record, observed.objects)), tables: observed.live };
+  await createDatabases(query, wanted, { names: record.names, taken: record[take] });
+  const { locks, renames } = planTableRenames(observed.moved, wanted, record.names);
+  const dropped = observed.dropped.map(quoteTableName);
+  const [own, other] = [
+    getRestoreRecordTable(id, standing),
+    getRestoreRecordTable(id, standing === "ready" ? "served" : "ready"),
+  ];
+  const allLocks = [...locks, ...dropped, ...observed.linked.map(quoteTableName), own];
+  let areDropped = false;
+  let areMoved = false;
+  try {
+    await query(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
+    await query(`LOCK TABLES ${allLocks.map((at) => `${at} WRITE`).join(", ")}`);
+    if (JSON.stringify(await observeSwap(query, wanted, record)) !== JSON.stringify(observed)) return false;
+    // An interrupted attempt has already saved the schema objects, from when they were still complete.
+    const updated = record.unsettled
+      ? record
+      : { ...record, [getOppositeDatabaseSet(take)]: current, unsettled: true as const };
+    await writeDatabaseRestoreRecord(query, id, { standing, record: updated });
+    areDropped = true;
+    await dropAttachedObjects(query, current.programs);
+    if (dropped.length > 0) await query(`DROP TABLE ${dropped.join(", ")}`);
+    await query(`RENAME TABLE ${[...renames, `${own} TO ${other}`].join(", ")}`);
+    areMoved = true;
+    await createStoredObjects(query, record[take]?.programs.filter(isAttachedToTable) ?? []);
+    return true;
+  } catch (error) {
+    if (areMoved || !isMysqlServerError(error)) throw error;
+    // Clients continue to use the current tables, which need their triggers and foreign keys back.
+    if (areDropped) await createStoredObjects(query, current.programs.filter(isAttachedToTable));
+    if (error.errno === LOCK_WAIT_TIMEOUT) return false;
+    throw error;
+  } finally {
+    await query("UNLOCK TABLES").catch(() => undefined);
+  }
+}
+
+interface SwapScope {
+  readonly names: readonly string[];
+  readonly taken: SchemaObjects | undefined;
+}
+
+/** Creates the databases that the swap needs, including a live database that has been dropped. */
+async function createDatabases(
+  query: SqlQueryFunction,
+  { id, take }: DatabaseSwapRequest,
+  { names, taken }: SwapScope,
+): Promise<void> {
+  for (const name of names) {
+    const options = taken?.databases.find((one) => one.name === name);
+    await query(`CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(name)}${formatCharsetClause(options)}`);
+    for (const aside of [take, getOppositeDatabaseSet(take)])
+      await query(
+        `CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(buildStagingDatabaseName(id, aside, name))}`,
+      );
+  }
+}
+
+/** Recreates views and stored programs once the tables are in place. Privileges on routines are preserved. */
+async function recreateSchemaObjects(
+  query: SqlQueryFunction,
+  { id, take }: DatabaseSwapRequest,
+  { standing, record }: DatabaseRestoreState,
+  lastInUse: StagingDatabaseRole,
+): Promise<string[]> {
+  const { names } = record;
+  const wanted = record[take] ?? { programs: [], grants: [], databases: [] };
+  const { rows: existing, foreignKeys } = await listStoredObjects(query, record);
+  const getKey = ({ kind, db, name }: SqlResultRow | StoredObjectDefinition): string =>
+    JSON.stringify([kind, db, name]);
+  const present = new Set([...existing, ...foreignKeys].map(getKey));
+  for (const { kind, db, name } of existing)
+    if (kind !== "TRIGGER")
+      // An object that cannot be dropped blocks its replacement, and that failure is reported below.
+      await ignoreRejection(
+        query(
+          buildDropObjectStatement({
+            kind: kind as StoredObjectDefinition["kind"],
+            db: String(db),
+            name: String(name),
+          }),
+        ),
+      );
+  for (const options of record.tables ? [] : wanted.databases)
+    await query(`ALTER DATABASE ${quoteSqlIdentifier(options.name)}${formatCharsetClause(options)}`);
+  const missing = wanted.programs.filter((one) => !isAttachedToTable(one) || !present.has(getKey(one)));
+  const refused = await createStoredObjects(query, missing);
+  // A grant may refer to a routine or account that no longer exists.
+  for (const grant of record[lastInUse]?.grants ?? []) await ignoreRejection(query(grant));
+  await dropEmpty(
+    query,
+    names.filter((name) => !wanted.databases.some((one) => one.name === name)),
+  );
+  const { unsettled: _, ...settled } = record;
+  await writeDatabaseRestoreRecord(query, id, { standing, record: { ...settled, refused } });
+  return refused;
+}
+
+async function ignoreRejection(pending: Promise<unknown>): Promise<void> {
+  await pending.catch((error: unknown) => {
+    if (!isPermanentStatementError(error)) throw error;
+  });
+}
+
+/** Drops databases that did not exist before the restore, if they are empty. */
+async function dropEmpty(query: SqlQueryFunction, names: readonly string[]): Promise<void> {
+  for (const name of names)
+    if (
+      (await query(`SHOW TABLES FROM ${quoteSqlIdentifier(name)}`)).length === 0 &&
+      (await query(buildStoredObjectsQuery([name]))).length === 0
+    )
+      await query(`DROP DATABASE ${quoteSqlIdentifier(name)}`);
+}
+
+const buildPrefixQuery = (prefix: string): string =>
+  `SELECT schema_name name FROM information_schema.schemata WHERE schema_name LIKE '${prefix.replace(/_/g, "\\\\_")}%'`;
+
+/**
+ * Drops the staged and previous databases. The record goes last, so that a retry can still find them.
+ * @throws Error if a swap is unfinished, or if previous databases exist without a record
+ */
+export async function dropSetAsideDatabases(query: SqlQueryFunction, id: string): Promise<void> {
+  await query(SWAP_SESSION_SETUP_SQL);
+  const found = await readDatabaseRestoreRecord(query, id);
+  if (found?.record.unsettled)
+    throw new Error("the database swap is still in progress and must finish first");
+  const former = await query(buildPrefixQuery(buildStagingDatabaseName(id, "former", "")));
+  if (!found && former.length > 0)
+    throw new Error(
+      `table porpoise.restore_${id}_served, which tracks this restore, has been deleted. The data from before the restore is in ${former.map(({ name }) => String(name)).join(", ")}`,
+    );
+  for (const { name } of [
+    ...former,
+    ...(await query(buildPrefixQuery(buildStagingDatabaseName(id, "restored", "")))),
+  ])
+    await query(`DROP DATABASE IF EXISTS ${quoteSqlIdentifier(String(name))}`);
+  for (const standing of ["ready", "served"] as const)
+    await query(`DROP TABLE IF EXISTS ${getRestoreRecordTable(id, standing)}`);
+}

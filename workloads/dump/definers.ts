@@ -1,0 +1,53 @@
+/**
+ * MySQL creates a view on another view only if that view's definer can read the underlying tables. A dump
+ * grants table privileges after it creates the tables, so all accounts get broad privileges while it loads.
+ * No user can log in during that time.
+ */
+import { escape } from "mysql2";
+import type { JobMysqld, SqlResultRow } from "../job/mysqld";
+
+const ACCOUNTS =
+  "SELECT user user, host host FROM mysql.user WHERE user NOT LIKE 'mysql.%' AND super_priv = 'N'";
+/** The privileges that a view, routine, trigger or event may need. */
+const DEFINER_GRANTS =
+  "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, EXECUTE, SHOW VIEW, TRIGGER, EVENT";
+
+const quoteAccount = ({ user, host }: SqlResultRow): string =>
+  `${escape(String(user))}@${escape(String(host))}`;
+
+/** Quotes a `user@host` from information_schema. The user name may itself contain an @. */
+function quoteDefiner(text: string): string {
+  const at = text.lastIndexOf("@");
+  return quoteAccount({ user: text.slice(0, at), host: text.slice(at + 1) });
+}
+
+/** Lists the definers of views and stored programs. */
+const DEFINERS = ["views", "routines", "triggers", "events"]
+  .map((kind) => `SELECT definer definer FROM information_schema.${kind} WHERE definer NOT LIKE 'mysql.%'`)
+  .join(" UNION ");
+
+/** Returns the definers that are not among these accounts, as user@host. */
+export async function findMissingDefiners(
+  query: JobMysqld["query"],
+  accounts: readonly SqlResultRow[],
+): Promise<string[]> {
+  const existing = new Set(accounts.map(({ user, host }) => `${String(user)}@${String(host)}`));
+  return (await query(DEFINERS)).map(({ definer }) => String(definer)).filter((one) => !existing.has(one));
+}
+
+/** Runs `load` with the broad privileges, and with temporary accounts for definers that no longer exist. */
+export async function withTemporaryDefinerPrivileges(
+  server: Pick<JobMysqld, "query">,
+  missingDefiners: readonly string[],
+  load: () => Promise<void>,
+): Promise<void> {
+  const temporaryAccounts = missingDefiners.map(quoteDefiner);
+  for (const account of temporaryAccounts)
+    await server.query(`CREATE USER IF NOT EXISTS ${account} ACCOUNT LOCK`);
+  const accounts = (await server.query(ACCOUNTS)).map(quoteAccount);
+  for (const account of accounts) await server.query(`GRANT ${DEFINER_GRANTS} ON *.* TO ${account}`);
+  await load();
+  // Everything can be revoked, because the dump contains the accounts' real privileges.
+  for (const account of accounts) await server.query(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${account}`);
+  for (const account of temporaryAccounts) await server.query(`DROP USER ${account}`);
+}

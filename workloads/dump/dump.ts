@@ -1,0 +1,225 @@
+/**
+ * Takes a logical backup: one SQL file per database, which MySQL of the same or a newer series can load. The
+ * dump is taken from a clone of one instance (docs/adr/0015-dumps-from-a-copy.md), so it is consistent and
+ * puts no more load on the instance than a physical backup.
+ */
+import { rm } from "node:fs/promises";
+import type { BackupPart, DumpJobConfig, DumpFile, DumpManifest } from "../../api/wire/backups";
+import { formatDumpPartName, parseDumpManifest } from "../repository/catalog/dump";
+import {
+  storeBackupManifest,
+  cloneBackupSource,
+  runBackupOnce,
+  type ClonedBackupSource,
+  type BackupJobDependencies,
+  type BackupAttempt,
+} from "../backup/physical";
+import { uploadBackupStream } from "../repository/transfer/upload";
+import { readManifestText } from "../repository/backups/storedBackups";
+import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld, type SqlResultRow } from "../job/mysqld";
+import { createByteRateLimiter, type ByteRateLimiter } from "../job/rateLimiter";
+import type { BackupObjectStore } from "../store/store";
+import { dumpAccounts } from "./accounts";
+import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
+import { restoreEventStatuses } from "./events";
+import { compressSchemaScript, verifyDumpSchema, type CompressedSchemaScript } from "./verifySchema";
+import {
+  LARGE_TABLE_BYTES,
+  ParallelSectionWriter,
+  chooseDumpSessionCount,
+  type SeparateRows,
+} from "./parallelDump";
+import { streamDatabaseDump, type DumpSourceServer } from "./read";
+import { startDumpSourceServer } from "./sourceServer";
+
+/** Takes the backup unless an earlier attempt completed it. A failure leaves nothing behind. */
+export const takeLogicalBackup = (
+  config: DumpJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<DumpManifest> =>
+  runBackupOnce(config, dependencies, { read: readDumpManifest, create: copyAndDump });
+
+/**
+ * @returns undefined if there is no backup at the path
+ * @throws InvalidManifestError
+ */
+export async function readDumpManifest(
+  store: BackupObjectStore,
+  path: string,
+): Promise<DumpManifest | undefined> {
+  const text = await readManifestText(store, path);
+  return text === undefined ? undefined : parseDumpManifest(path, text);
+}
+
+async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
+  const { config, around, data } = work;
+  const { program, begunAt, dataAt, version, options } = await cloneBackupSource(work);
+  const { gtids, scripts, files, administrators, lostDefiners } = await dumpCopy(work, { program, options });
+  around.progress.phase("checking");
+  const { scratch, clients } = config;
+  await rm(data, { recursive: true, force: true });
+  await verifyDumpSchema(scripts, {
+    program,
+    options,
+    scratch,
+    lostDefiners,
+    clients,
+    signal: around.signal,
+  });
+  const parts = files.flatMap((file) => file.sections.flat());
+  const { clusterId, cluster, namespace, backup, source } = config;
+  const manifest: DumpManifest = {
+    format: 2,
+    clusterId,
+    cluster,
+    namespace,
+    backup,
+    gtids,
+    version,
+    source: source.instance,
+    begunAt,
+    dataAt,
+    endedAt: new Date().toISOString(),
+    dataBytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
+    storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
+    options,
+    parts,
+    administrators,
+    lostDefiners,
+    files: files.map(({ what, sections }) => ({ ...what, parts: sections.flat().map(({ name }) => name) })),
+  };
+  return storeBackupManifest(manifest, work);
+}
+
+async function dumpCopy(
+  work: BackupAttempt<DumpJobConfig>,
+  { program, options }: Pick<ClonedBackupSource, "program" | "options">,
+): Promise<Contents & Pick<DumpManifest, "gtids">> {
+  const serving = {
+    ...options,
+    ...NON_DURABLE_MYSQLD_OPTIONS,
+    max_allowed_packet: "1G",
+    max_connections: "20",
+  };
+  const { server, gtids } = await startDumpSourceServer(program, work.data, serving);
+  const { config, around } = work;
+  const ended = new AbortController();
+  const signal = AbortSignal.any([around.signal, ended.signal]);
+  const writer = new ParallelSectionWriter(chooseDumpSessionCount(config.parallel));
+  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
+  try {
+    return { gtids, ...(await storeFiles(server, { ...work, around: { ...around, signal }, writer, pace })) };
+  } finally {
+    // After a failure, the other uploads must end before the backup's objects are deleted.
+    ended.abort();
+    await writer.settle();
+    await server.kill();
+  }
+}
+
+type DumpFileIdentity = Omit<DumpFile, "parts">;
+
+interface DumpUpload extends BackupAttempt<DumpJobConfig> {
+  readonly writer: ParallelSectionWriter;
+  /** All sections share the rate limit. */
+  readonly pace: ByteRateLimiter;
+}
+
+/** Complete only once the writer has been drained. */
+interface StoredDumpFile {
+  readonly what: DumpFileIdentity;
+  /** The parts of each section. */
+  readonly sections: (readonly BackupPart[])[];
+  /** The uncompressed size. */
+  bytes: number;
+}
+
+const LARGE_TABLES_QUERY = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE data_length >= ${LARGE_TABLE_BYTES}`;
+
+interface Contents extends Pick<DumpManifest, "administrators" | "lostDefiners"> {
+  readonly files: readonly StoredDumpFile[];
+  /** The same files without rows, for verification. */
+  readonly scripts: readonly CompressedSchemaScript[];
+}
+
+/** Returns the files in the order in which they must be loaded. */
+async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<Contents> {
+  const { config, around } = work;
+  const [row] = await server.query("SELECT @@lower_case_table_names <> 0 ignored");
+  const all = filterUserDatabases(await server.query(DATABASE_SIZES_QUERY));
+  const wanted = selectDatabases(all, config.databases, { ignoresCase: Number(row?.["ignored"]) === 1 });
+  await server.inOneSession(restoreEventStatuses);
+  const source: DumpSourceServer = { server, signal: around.signal, clients: config.clients };
+  const total = wanted.reduce((sum, { bytes }) => sum + bytes, 0);
+  around.progress.phase("storing", total);
+  const files: StoredDumpFile[] = [];
+  const scripts: CompressedSchemaScript[] = [];
+  const store = async ({ what, readBare, read = readBare }: PendingFile): Promise<void> => {
+    files.push(await storeFile(what, read(), work));
+    scripts.push(await compressSchemaScript(what, readBare()));
+  };
+  const names = wanted.map(({ name }) => name);
+  const largeTables = await server.query(LARGE_TABLES_QUERY);
+  for (const pendingFile of planFiles(source, names, largeTables)) await store(pendingFile);
+  await work.writer.drain();
+  // Accounts are dumped last, because the server accepts no new connections afterwards.
+  const { accounts, grants, ...named } = await server.inOneSession((query) =>
+    dumpAccounts(query, { databases: names, isBare: true }),
+  );
+  await store({ what: { holds: "grants" }, readBare: () => streamText(grants) });
+  await store({ what: { holds: "accounts" }, readBare: () => streamText(accounts) });
+  return { files: [...files.slice(-1), ...files.slice(0, -1)], scripts, ...named };
+}
+
+interface PendingFile {
+  readonly what: DumpFileIdentity;
+  /** Reads the file without rows. */
+  readBare(): AsyncIterable<Buffer>;
+  /** Reads the file with its rows, if it has any. */
+  read?(): AsyncIterable<Buffer | SeparateRows>;
+}
+
+function planFiles(
+  source: DumpSourceServer,
+  names: readonly string[],
+  largeTables: readonly SqlResultRow[],
+): PendingFile[] {
+  if (names.length === 0) return [];
+  const databases = names.map((name) => ({
+    what: { holds: "database", database: name } as const,
+    read: () =>
+      streamDatabaseDump(source, [name], "rows", (table, readRows) =>
+        largeTables.some((one) => one["db"] === name && one["name"] === table) ? readRows : undefined,
+      ),
+    readBare: () => streamDatabaseDump(source, [name], "frame"),
+  }));
+  return [
+    { what: { holds: "structure" }, readBare: () => streamDatabaseDump(source, names, "structure") },
+    ...databases,
+  ];
+}
+
+async function* streamText(text: string): AsyncGenerator<Buffer> {
+  yield Buffer.from(text);
+}
+
+async function storeFile(
+  what: DumpFileIdentity,
+  file: AsyncIterable<Buffer | SeparateRows>,
+  work: DumpUpload,
+): Promise<StoredDumpFile> {
+  const stored: StoredDumpFile = { what, sections: [], bytes: 0 };
+  async function* countBytes(data: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const chunk of data) {
+      stored.bytes += chunk.length;
+      yield chunk;
+    }
+  }
+  await work.writer.write(file, async (data, section) => {
+    stored.sections[section] = await uploadBackupStream(countBytes(data), {
+      ...work,
+      nameOf: (number) => formatDumpPartName(what, number, section),
+    });
+  });
+  return stored;
+}

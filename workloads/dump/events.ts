@@ -1,0 +1,57 @@
+/**
+ * Every event is disabled on a replica, so its dump would disable them all. The primary records the enabled
+ * events in `porpoise.event` (agent/mysqld/clients/scheduledEvents.ts), and that table is used to correct their
+ * status in the clone that is dumped. No event runs on the clone.
+ */
+import { escape, escapeId } from "mysql2";
+import type { JobMysqld, SqlResultRow } from "../job/mysqld";
+
+/** A one-time event whose time has passed (`gone`) may already have run on the primary. */
+const REPLICA_EVENTS = `SELECT event_schema db, event_name name, definer definer, UNIX_TIMESTAMP(last_altered) altered,
+  event_type = 'ONE TIME' AND COALESCE(CONVERT_TZ(execute_at, time_zone, '+00:00') <= UTC_TIMESTAMP(), 1) gone,
+  character_set_client charset, collation_connection collation
+  FROM information_schema.events WHERE status LIKE '%SIDE\\_DISABLED'`;
+
+const ENABLED_EVENTS = "SELECT `schema` db, name, altered FROM porpoise.event WHERE enabled = 1";
+
+/** The `altered` value that an agent records when it changes the event itself. */
+const ENABLING = 0;
+
+const getEventKey = ({ db, name }: SqlResultRow): string => JSON.stringify([db, name]);
+
+/** `query` must run all statements in one session. */
+export async function restoreEventStatuses(query: JobMysqld["query"]): Promise<void> {
+  const events = await query(REPLICA_EVENTS);
+  if (events.length === 0) return;
+  const [noted] = await query("SHOW TABLES FROM porpoise LIKE 'event'");
+  const notes = noted === undefined ? [] : await query(ENABLED_EVENTS);
+  for (const statement of buildEventStatusStatements(events, notes)) await query(statement);
+}
+
+/** The statements must run in this order in one session. */
+export function buildEventStatusStatements(
+  events: readonly SqlResultRow[],
+  notes: readonly SqlResultRow[],
+): string[] {
+  const enabled = new Map(notes.map((note) => [getEventKey(note), Number(note["altered"])]));
+  return events.filter(isSafeToName).flatMap((event) => {
+    const noted = enabled.get(getEventKey(event));
+    const isOn = (noted === ENABLING || noted === Number(event["altered"])) && Number(event["gone"]) !== 1;
+    return alter(event, isOn ? "ENABLE" : "DISABLE");
+  });
+}
+
+/** Without DEFINER and these character sets the event would take on those of the session. */
+function alter({ db, name, definer, charset, collation }: SqlResultRow, to: "ENABLE" | "DISABLE"): string[] {
+  const at = String(definer).lastIndexOf("@");
+  const who = [String(definer).slice(0, at), String(definer).slice(at + 1)].map((part) => escape(part));
+  const event = [db, name].map((part) => escapeId(String(part), true)).join(".");
+  return [
+    `SET character_set_client=${escape(String(charset))}, collation_connection=${escape(String(collation))}`,
+    `ALTER DEFINER=${who.join("@")} EVENT ${event} ${to}`,
+  ];
+}
+
+/** In a character set like gbk the bytes of a name could absorb the quote that follows it. */
+const isSafeToName = ({ db, name, definer, charset }: SqlResultRow): boolean =>
+  String(charset).startsWith("utf8") || /^[ -~]*$/.test(`${String(db)}${String(name)}${String(definer)}`);

@@ -1,0 +1,83 @@
+/**
+ * Loads a file of a logical backup into the Job's own mysqld. The mysql client runs the file in order, except
+ * for the rows of large tables, which several sessions insert while the client waits.
+ */
+import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
+import { escapeId } from "mysql2";
+import type { MysqlClientConfig } from "./client";
+import { InsertSession } from "./insertSession";
+import { StatementRejectedError } from "../../lib/sqlDump/client";
+import { loadSqlStream } from "./load";
+import { splitDumpSections } from "./sections";
+import { chooseLoadSessionCount, SessionPool } from "./sessionPool";
+
+export type LocalMysqlClientConfig = MysqlClientConfig & { readonly socket: string };
+
+/** The answer shows that the client has run everything before this line and has released the table. */
+const HAND_OVER = Buffer.from("UNLOCK TABLES; SELECT HEX(DATABASE());\n");
+
+/** @throws StatementRejectedError with a line number in the file, or the source's error */
+export async function loadDumpInParallel(
+  server: LocalMysqlClientConfig,
+  dump: AsyncIterable<Buffer>,
+): Promise<void> {
+  const sessions: InsertSession[] = [];
+  /** How far the client's line numbers are behind those of the file. */
+  let divertedLines = 0;
+
+  async function* divertRows(output: Readable): AsyncGenerator<Buffer> {
+    const answers = createInterface({ input: output })[Symbol.asyncIterator]();
+    const pool = new SessionPool(sessions);
+    let nextLine = 1;
+    let isDiverting = false;
+    for await (const { bytes, isIndependent } of splitDumpSections(dump)) {
+      const line = nextLine;
+      nextLine += countLines(bytes);
+      if (!isIndependent) {
+        await pool.drain();
+        isDiverting = false;
+        yield bytes;
+        continue;
+      }
+      if (!isDiverting) {
+        yield HAND_OVER;
+        const answer = await answers.next();
+        if (answer.done === true) return; // The client has failed, and reports why.
+        const use = Buffer.from(`USE ${escapeId(Buffer.from(answer.value, "hex").toString(), true)}`);
+        await Promise.all(sessions.map((session) => session.execute(use)));
+        divertedLines -= countLines(HAND_OVER);
+        isDiverting = true;
+      }
+      divertedLines += nextLine - line;
+      await pool.start((session) => insertRows(session, bytes, line));
+    }
+    await pool.drain();
+  }
+
+  try {
+    while (sessions.length < chooseLoadSessionCount()) sessions.push(await InsertSession.open(server.socket));
+    await loadSqlStream(server, divertRows);
+  } catch (error) {
+    server.signal.throwIfAborted();
+    const isFromClient = error instanceof StatementRejectedError && !(error instanceof RowsRejectedError);
+    if (!isFromClient || error.line === undefined) throw error;
+    throw new StatementRejectedError(error.message, error.line + divertedLines);
+  } finally {
+    for (const session of sessions) session.close();
+  }
+}
+
+/** Its line number already refers to the file. */
+class RowsRejectedError extends StatementRejectedError {}
+
+const insertRows = (session: InsertSession, statement: Buffer, line: number): Promise<void> =>
+  session.execute(statement).catch((error: unknown) => {
+    throw error instanceof StatementRejectedError ? new RowsRejectedError(error.message, line) : error;
+  });
+
+function countLines(bytes: Buffer): number {
+  let count = 0;
+  for (let at = bytes.indexOf(0x0a); at >= 0; at = bytes.indexOf(0x0a, at + 1)) count += 1;
+  return count;
+}

@@ -1,0 +1,198 @@
+/** Restores a logical backup into the data directory of a new cluster's first instance. */
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { escape } from "mysql2";
+import type { DumpFile, DumpManifest, RestoreJobConfig } from "../../api/wire/backups";
+import type { GtidText } from "../../api/mysql/gtid";
+import { CREATE_EVENT_TABLE } from "../../api/mysql/initialData";
+import {
+  describeDumpFile,
+  isDumpManifest,
+  parseDumpManifest,
+  getDumpFileParts,
+} from "../repository/catalog/dump";
+import { verifyManifestSignature, readBackupKey } from "../repository/catalog/encryption";
+import { joinObjectKey, describeMissingBackupParts } from "../repository/catalog/layout";
+import type { BackupJobDependencies } from "../backup/physical";
+import { readManifestText, listStoreObjects } from "../repository/backups/storedBackups";
+import { buildJobMysqldConfig, type JobMysqld, type JobMysqldOptions } from "../job/mysqld";
+import { readRestoreMarker } from "../dataDirectory/restoreMarker";
+import { createByteRateLimiter } from "../job/rateLimiter";
+import { readBackupParts } from "../repository/backups/parts";
+import { assertVolumeEmpty, resolveRestoreDestination } from "../dataDirectory/target";
+import { listRestoredUserAccounts } from "../dataDirectory/restoredAccounts";
+import { createZstdDecompressor } from "../../utils/zstd";
+import { withTemporaryDefinerPrivileges } from "./definers";
+import { StatementRejectedError } from "../../lib/sqlDump/client";
+import { loadDumpInParallel, type LocalMysqlClientConfig } from "./parallelLoad";
+import { PARALLEL_LOAD_OPTIONS, SQL_LOADER_ACCOUNT, createDatadirFromSql } from "./createDatadir";
+
+export interface StoredLogicalBackup {
+  readonly path: string;
+  readonly manifest: DumpManifest;
+}
+
+export interface LogicalRestoreResult {
+  readonly gtids: GtidText;
+  /** The user accounts, as user@host. */
+  readonly accounts?: readonly string[];
+}
+
+/** Returns undefined if the path does not hold a logical backup. @throws InvalidManifestError */
+export async function findLogicalBackup(
+  { path = "" }: Pick<RestoreJobConfig, "path">,
+  { store }: BackupJobDependencies,
+): Promise<StoredLogicalBackup | undefined> {
+  if (path === "") return undefined;
+  const text = await readManifestText(store, path);
+  return text !== undefined && isDumpManifest(text)
+    ? { path, manifest: parseDumpManifest(path, text) }
+    : undefined;
+}
+
+/** Fills the volume unless an earlier attempt has done so. After a failure the volume is empty. */
+export async function restoreLogicalBackup(
+  { path, manifest }: StoredLogicalBackup,
+  config: RestoreJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<LogicalRestoreResult> {
+  assertRestoreSupported(path, config);
+  const key = await readBackupKey(config.key);
+  verifyManifestSignature(path, manifest, key);
+  const target = resolveRestoreDestination(config);
+  const done = await readRestoreMarker(target);
+  if (done?.path === path) return { gtids: done.gtids, accounts: done.accounts };
+  await assertVolumeEmpty(config.data);
+  const missing = describeMissingBackupParts(
+    path,
+    manifest,
+    await listStoreObjects(dependencies.store, path),
+  );
+  if (missing.length > 0) throw new Error(`${path} cannot be restored: ${missing.join("; ")}`);
+  const program = buildJobMysqldConfig(config, dependencies.signal);
+  const options = {
+    ...(config.options ?? manifest.options),
+    ...LENIENT_SCHEMA_OPTIONS,
+    ...PARALLEL_LOAD_OPTIONS,
+  };
+  const { clusterId } = manifest;
+  dependencies.progress.phase("loading", manifest.storedBytes);
+  let accounts: readonly string[] = [];
+  const datadirOptions = { program, options, path, clusterId, listAccounts: () => accounts };
+  const gtids = await createDatadirFromSql(target, datadirOptions, async (server) => {
+    const { signal } = dependencies;
+    const clientConfig: LocalMysqlClientConfig = {
+      socket: server.socket,
+      user: SQL_LOADER_ACCOUNT,
+      signal,
+      clients: config.clients,
+    };
+    const loadAll = async (...holds: readonly DumpFile["holds"][]): Promise<void> => {
+      for (const file of manifest.files)
+        if (holds.includes(file.holds))
+          await loadDumpFile(clientConfig, file, {
+            found: { path, manifest },
+            config,
+            around: dependencies,
+            key,
+          });
+    };
+    await loadDumpFilesInOrder(server, manifest.lostDefiners, loadAll);
+    // These rows tell the agent which accounts to lock or give new passwords
+    // (agent/mysqld/credentials/restoredAccounts.ts).
+    for (const name of manifest.administrators)
+      await server.query(
+        `REPLACE INTO porpoise.account (name, salt, digest) VALUES (${escape(`root:${name}`)}, '', '')`,
+      );
+    accounts = await listRestoredUserAccounts(server);
+    if (config.follows === true) for (const one of buildReplicaStatements(manifest)) await server.query(one);
+  });
+  return { gtids, accounts };
+}
+
+/**
+ * The source cluster's agents keep updating `porpoise.event`, which a dump does not contain, so a replica
+ * needs it recreated.
+ */
+const buildReplicaStatements = ({ gtids }: DumpManifest): readonly string[] => [
+  CREATE_EVENT_TABLE,
+  "INSERT INTO porpoise.event SELECT event_schema, event_name, status = 'ENABLED', UNIX_TIMESTAMP(last_altered) FROM information_schema.events",
+  `SET GLOBAL gtid_purged=${escape(`+${gtids}`)}`,
+];
+
+/** Accepts any table that the source server had, even if it predates a stricter rule of the cluster. */
+export const LENIENT_SCHEMA_OPTIONS: JobMysqldOptions = {
+  innodb_strict_mode: "OFF",
+  // The `loose` prefix is needed because a series without this rule would exit on the unknown option.
+  loose_restrict_fk_on_non_standard_key: "OFF",
+  sql_require_primary_key: "OFF",
+};
+
+/** @param loadAll loads all files of the given kinds */
+export async function loadDumpFilesInOrder(
+  server: JobMysqld,
+  lostDefiners: readonly string[],
+  loadAll: (...holds: readonly DumpFile["holds"][]) => Promise<void>,
+): Promise<void> {
+  await loadAll("accounts");
+  await withTemporaryDefinerPrivileges(server, lostDefiners, () => loadAll("structure", "database"));
+  await loadAll("accounts", "grants");
+}
+
+/**
+ * A logical backup may contain only some databases and has no transaction history. @throws Error if the
+ * restore needs either
+ */
+function assertRestoreSupported(path: string, { to, beside, joins }: RestoreJobConfig): void {
+  if (to !== undefined)
+    throw new Error(
+      `${path} is a logical backup, which does not support point-in-time recovery. Remove "to"`,
+    );
+  if (beside === true || joins === true)
+    throw new Error(
+      `${path} is a logical backup, but only a physical backup can replace an instance's data. Restore it into a new cluster, or load it manually`,
+    );
+}
+
+interface LoadContext {
+  readonly found: StoredLogicalBackup;
+  readonly config: Pick<RestoreJobConfig, "bytesPerSecond">;
+  readonly around: BackupJobDependencies;
+  readonly key: Buffer | undefined;
+}
+
+/** @throws Error naming the file and the line */
+async function loadDumpFile(
+  server: LocalMysqlClientConfig,
+  file: DumpFile,
+  context: LoadContext,
+): Promise<void> {
+  try {
+    await loadDumpInParallel(server, downloadStatements(file, context));
+  } catch (error) {
+    if (!(error instanceof StatementRejectedError)) throw error;
+    const at = error.line === undefined ? "" : `, line ${error.line}`;
+    throw new Error(`failed to load ${describeDumpFile(file)}${at}: ${error.message}`, { cause: error });
+  }
+}
+
+async function* downloadStatements(
+  file: DumpFile,
+  { found: { path, manifest }, config, around: dependencies, key }: LoadContext,
+): AsyncGenerator<Buffer> {
+  const { store, progress, signal } = dependencies;
+  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
+  const stored = async function* (): AsyncGenerator<Buffer> {
+    const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, name));
+    for await (const chunk of readBackupParts(getDumpFileParts(manifest, file), { get, key })) {
+      await pace(chunk.length);
+      progress.add(chunk.length);
+      yield chunk;
+    }
+  };
+  const unpacked = createZstdDecompressor();
+  const feeding = pipeline(Readable.from(stored(), { objectMode: false }), unpacked, { signal });
+  feeding.catch(() => undefined);
+  yield* unpacked as AsyncIterable<Buffer>;
+  await feeding;
+}

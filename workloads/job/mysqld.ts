@@ -1,0 +1,318 @@
+/**
+ * A small temporary mysqld that is reachable only through a socket and exits with the Job. It opens another
+ * server's data without grant tables, so the Job needs none of that server's passwords.
+ */
+import { execFile, spawn, type ChildProcess } from "node:child_process";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { createPool, type Connection, type Pool } from "mysql2/promise";
+import { UNKNOWN_ACCOUNT_ERRORS } from "../../api/mysql/loginErrors";
+import type { BackupJobConfig } from "../../api/wire/backups";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { summariseStartFailure } from "../../api/wire/startFailure";
+import { KeyringManager, type MemberEncryptionConfig } from "../../lib/keyring/manager";
+import { buildEncryptionOptions } from "../../lib/keyring/options";
+import { isDatadirEncrypted } from "../../lib/keyring/volume";
+import { createIoActivityProbe, waitWhileActive } from "./activity";
+import type { JobProgressTracker } from "./progress";
+
+export interface JobMysqldConfig {
+  /** mysqld and its leading arguments. */
+  readonly command: readonly string[];
+  /** Kills every mysqld started with this configuration. */
+  readonly signal: AbortSignal;
+  /** The account to connect as. Defaults to `root` without a password. */
+  readonly account?: { readonly user: string; readonly password: string };
+  /** Set for an encrypted cluster, so that no data is written in plain text. */
+  readonly encryption?: MemberEncryptionConfig;
+  /** Receives the progress of checks of the server's tables and pages. */
+  readonly progress?: JobProgressTracker;
+}
+
+export const buildJobMysqldConfig = (
+  { mysqld = ["mysqld"], encryption }: Pick<BackupJobConfig, "mysqld" | "encryption">,
+  signal: AbortSignal,
+  progress?: JobProgressTracker,
+): JobMysqldConfig => ({ command: mysqld, signal, progress, ...(encryption && { encryption }) });
+
+export type JobMysqldOptions = Readonly<Record<string, string>>;
+export type SqlResultRow = Readonly<Record<string, unknown>>;
+
+/** Keeps mysqld within the Job's total of 512 MiB. */
+const LOW_MEMORY_OPTIONS: JobMysqldOptions = {
+  innodb_buffer_pool_size: "64M",
+  innodb_redo_log_capacity: "32M",
+  max_connections: "10",
+  table_open_cache: "200",
+  table_definition_cache: "400",
+  // All pods on a node share one limit on asynchronous I/O requests, and members need them more.
+  innodb_use_native_aio: "OFF",
+  // No Job reads these statistics, and the first two grow with the number of tables.
+  performance_schema_max_table_instances: "0",
+  performance_schema_max_table_handles: "0",
+  performance_schema_digests_size: "0",
+  performance_schema_error_size: "0",
+  performance_schema_events_statements_history_size: "0",
+  performance_schema_events_statements_history_long_size: "0",
+  performance_schema_accounts_size: "0",
+  performance_schema_hosts_size: "0",
+  performance_schema_users_size: "0",
+};
+
+const ONE_YEAR_SECONDS = "31536000";
+/** A session may wait for a slow store, or stay idle for hours while another one copies a large table. */
+const SESSION_TIMEOUT_OPTIONS: JobMysqldOptions = {
+  wait_timeout: ONE_YEAR_SECONDS,
+  net_write_timeout: ONE_YEAR_SECONDS,
+};
+
+/** Disables features that a temporary server never needs. */
+const ISOLATION_OPTIONS: JobMysqldOptions = {
+  mysqlx: "0",
+  skip_networking: "ON",
+  disable_log_bin: "ON",
+  event_scheduler: "OFF",
+  persisted_globals_load: "OFF",
+  secure_file_priv: "NULL",
+  gtid_mode: "ON",
+  enforce_gtid_consistency: "ON",
+  // These would generate four key pairs at each start, for connections that never happen.
+  auto_generate_certs: "OFF",
+  caching_sha2_password_auto_generate_rsa_keys: "OFF",
+};
+
+/** Options for opening data that came from another server. */
+export const COPIED_DATA_MYSQLD_OPTIONS: JobMysqldOptions = {
+  skip_grant_tables: "ON",
+  skip_replica_start: "ON",
+};
+
+/** Options for scratch data, which is recreated if a power failure damages it. */
+export const NON_DURABLE_MYSQLD_OPTIONS: JobMysqldOptions = {
+  innodb_flush_method: "nosync",
+  innodb_doublewrite: "OFF",
+};
+
+const POLL_MS = 50;
+/** A shutdown may take any time while it flushes the buffer pool, but only this long without any I/O. */
+const SHUTDOWN_IDLE_MS = 300_000;
+const MAX_ERROR_LINES = 20;
+
+/** Returns the binary's version, such as "9.7.4". */
+export async function readMysqldBinaryVersion({
+  command: [file = "", ...leading],
+  signal,
+}: JobMysqldConfig): Promise<string> {
+  const { stdout } = await promisify(execFile)(file, [...leading, "--no-defaults", "--version"], { signal });
+  const version = /Ver (\d+\.\d+\.\d+)/.exec(stdout)?.[1];
+  if (version === undefined)
+    throw new Error(`cannot find a version number in the output of ${file} --version: ${stdout.trim()}`);
+  return version;
+}
+
+/**
+ * Returns the command and options that load the data's keyring. Initialisation needs no keyring, because user
+ * data is loaded later.
+ * @throws Error if the data is encrypted and there is no key
+ */
+async function prepareKeyring(
+  { command, encryption }: JobMysqldConfig,
+  datadir: string,
+  isNew: boolean,
+): Promise<{ readonly command: readonly string[]; readonly options: JobMysqldOptions }> {
+  if (isNew) return { command, options: {} };
+  if (encryption === undefined) {
+    if (await isDatadirEncrypted(datadir))
+      throw new Error(
+        "the data is encrypted at rest. Set spec.encryption to the key that it was encrypted with",
+      );
+    return { command, options: {} };
+  }
+  const program = await new KeyringManager({ datadir, command, encryption }).prepare();
+  return { command: program.command, options: { ...program.options, ...buildEncryptionOptions(false) } };
+}
+
+export class JobMysqld {
+  readonly account: NonNullable<JobMysqldConfig["account"]>;
+  private readonly errorLines: string[] = [];
+  /** A pool is needed because the progress of a clone is queried on a second connection. */
+  private readonly sessions: Pool;
+  private readonly exited: Promise<string>;
+  private readonly signal: AbortSignal;
+  private hasExited = false;
+
+  private constructor(
+    private readonly child: ChildProcess,
+    private readonly run: string,
+    { signal, account = { user: "root", password: "" } }: JobMysqldConfig,
+  ) {
+    this.signal = signal;
+    this.account = account;
+    this.sessions = createPool({ socketPath: this.socket, ...account, connectionLimit: 3 });
+    this.exited = new Promise((resolve) => {
+      // Aborting a running process also emits "error", before the process has exited.
+      child.on("error", (error) => (child.pid === undefined ? resolve(error.message) : undefined));
+      child.once("close", (code, by) => resolve(by === null ? `code ${code}` : by));
+    });
+    void this.exited.then(() => (this.hasExited = true));
+    if (child.stderr)
+      createInterface({ input: child.stderr }).on("line", (line) => {
+        if (line.includes("[ERROR]") && this.errorLines.length < MAX_ERROR_LINES) this.errorLines.push(line);
+      });
+  }
+
+  /** Creates an empty data directory whose `root` account has no password. */
+  static async initialise(
+    program: JobMysqldConfig,
+    datadir: string,
+    options: JobMysqldOptions,
+  ): Promise<void> {
+    await mkdir(datadir, { recursive: true, mode: 0o750 });
+    const server = await JobMysqld.spawn(program, datadir, { ...options, initialize_insecure: "ON" });
+    const exitStatus = await server.exited;
+    await server.clear();
+    if (exitStatus !== "code 0")
+      throw server.buildError("mysqld failed to initialise its data directory", exitStatus);
+  }
+
+  /** Resolves when mysqld accepts queries. Crash recovery may take a long time. */
+  static async start(
+    program: JobMysqldConfig,
+    datadir: string,
+    options: JobMysqldOptions,
+  ): Promise<JobMysqld> {
+    const server = await JobMysqld.spawn(program, datadir, options);
+    for (;;) {
+      if (server.hasExited) {
+        await server.clear();
+        throw server.buildError("mysqld did not start", await server.exited);
+      }
+      try {
+        await server.sessions.query("DO 0");
+        return server;
+      } catch (error) {
+        if (error instanceof Error && "errno" in error && UNKNOWN_ACCOUNT_ERRORS.includes(error.errno)) {
+          await server.kill();
+          throw error;
+        }
+        await sleep(POLL_MS);
+      }
+    }
+  }
+
+  private static async spawn(
+    program: JobMysqldConfig,
+    datadir: string,
+    options: JobMysqldOptions,
+  ): Promise<JobMysqld> {
+    const { signal } = program;
+    signal.throwIfAborted();
+    const { command, options: keyringOptions } = await prepareKeyring(
+      program,
+      datadir,
+      "initialize_insecure" in options,
+    );
+    const [file = "", ...leading] = command;
+    // The name is short because a socket path is limited to 107 characters.
+    const runDirectory = await mkdtemp(join(tmpdir(), "copy-"));
+    const all = {
+      ...LOW_MEMORY_OPTIONS,
+      ...ISOLATION_OPTIONS,
+      ...options,
+      ...SESSION_TIMEOUT_OPTIONS,
+      ...keyringOptions,
+      datadir,
+      tmpdir: runDirectory,
+      socket: join(runDirectory, "s"),
+    };
+    const args = Object.entries(all).map(([name, value]) => `--${name.replaceAll("_", "-")}=${value}`);
+    const own = [`--pid-file=${join(runDirectory, "pid")}`, "--log-error-verbosity=1"];
+    const child = spawn(file, [...leading, "--no-defaults", ...args, ...own], {
+      stdio: ["ignore", "ignore", "pipe"],
+      signal,
+      killSignal: "SIGKILL",
+    });
+    return new JobMysqld(child, runDirectory, program);
+  }
+
+  get socket(): string {
+    return join(this.run, "s");
+  }
+
+  /**
+   * Runs `work` on a single connection. Once a server started without grant tables loads them, it rejects new
+   * connections from the Job.
+   */
+  async inOneSession<T>(work: (query: JobMysqld["query"]) => Promise<T>): Promise<T> {
+    const session = await this.sessions.getConnection();
+    try {
+      return await work((statement) => this.runStatement(session, statement));
+    } finally {
+      session.destroy();
+    }
+  }
+
+  /** @throws the server's error, or an Error with the cause if mysqld has exited */
+  query(statement: string): Promise<readonly SqlResultRow[]> {
+    return this.runStatement(this.sessions, statement);
+  }
+
+  private async runStatement(
+    sessions: Pick<Connection, "query">,
+    statement: string,
+  ): Promise<readonly SqlResultRow[]> {
+    try {
+      const [rows] = await sessions.query(statement);
+      return Array.isArray(rows) ? (rows as SqlResultRow[]) : [];
+    } catch (error) {
+      this.signal.throwIfAborted();
+      // Server errors have a number. Any other error means that mysqld has exited.
+      if (error instanceof Error && "errno" in error && Number(error.errno) > 0) throw error;
+      throw this.buildError(
+        "mysqld exited unexpectedly",
+        await Promise.race([this.exited, sleep(1_000, getErrorMessage(error))]),
+      );
+    }
+  }
+
+  /** Shuts down cleanly so that the data needs no recovery. @throws Error if the shutdown is not clean */
+  async stop(): Promise<void> {
+    await this.sessions.end().catch(() => undefined);
+    this.child.kill("SIGTERM");
+    const isFlushing = createIoActivityProbe(this.child.pid ?? process.pid);
+    const exitStatus = await waitWhileActive(this.exited, isFlushing, SHUTDOWN_IDLE_MS);
+    await this.kill();
+    this.signal.throwIfAborted();
+    if (exitStatus !== "code 0")
+      throw this.buildError(
+        "mysqld did not shut down cleanly",
+        exitStatus ?? `it made no progress for ${SHUTDOWN_IDLE_MS / 60_000} minutes`,
+      );
+  }
+
+  /** Kills mysqld and waits for it to exit. */
+  async kill(): Promise<void> {
+    if (!this.hasExited) this.child.kill("SIGKILL");
+    await this.exited;
+    await this.clear();
+  }
+
+  private async clear(): Promise<void> {
+    await this.sessions.end().catch(() => undefined);
+    await rm(this.run, { recursive: true, force: true });
+  }
+
+  private buildError(what: string, exitStatus: string): Error {
+    this.signal.throwIfAborted();
+    // Errors logged before a SIGKILL do not explain it.
+    const why =
+      exitStatus === "SIGKILL"
+        ? "it was killed, possibly because it ran out of memory. Check the events of the Job's pod and node"
+        : (summariseStartFailure(this.errorLines) ?? exitStatus);
+    return new Error(`${what}: ${why}`);
+  }
+}

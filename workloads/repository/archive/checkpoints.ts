@@ -1,0 +1,139 @@
+/**
+ * Checkpoints record in the store how far archiving has progressed. Normally one object is overwritten. If a
+ * retention policy forbids that, each checkpoint is a new object.
+ */
+import { Readable } from "node:stream";
+import {
+  ARCHIVE_CHECKPOINT_FILE,
+  type ArchiveSegment,
+  type ArchiveCheckpoint,
+} from "../../../api/wire/archive";
+import { verifyManifestSignature, isSignedWithKey, signManifest } from "../catalog/encryption";
+import { joinObjectKey } from "../catalog/layout";
+import { parseArchiveCheckpoint } from "../catalog/segment";
+import { readObjectText } from "../backups/storedBackups";
+import { RetentionPolicyError, ObjectNotFoundError, type BackupObjectStore } from "../../store/store";
+
+/**
+ * The checkpoint interval while nothing is committed. Each checkpoint costs a write, and a permanent object
+ * in a versioned bucket. A restore waits longer than this for a target time that is not archived yet
+ * (replay/planReplay.ts).
+ */
+const IDLE_CHECKPOINT_INTERVAL_MS = 90_000;
+
+const NAME_PREFIX = ARCHIVE_CHECKPOINT_FILE.replace(".json", "");
+
+/** Returns a name such as `reached-20261122T023000.123456Z.json`, which sorts chronologically. */
+const formatDatedName = ({ at }: ArchiveCheckpoint): string =>
+  `${NAME_PREFIX}-${at.replace(/[-:]/g, "")}.json`;
+
+const hasAdvanced = (one: ArchiveCheckpoint | undefined, other: ArchiveCheckpoint): boolean =>
+  one?.gtids !== other.gtids || one.number !== other.number;
+
+export class ArchiveCheckpoints {
+  /** The last checkpoint that this process stored. */
+  private stored: ArchiveCheckpoint | undefined;
+  private storedAt = -Infinity;
+  /** A newer checkpoint that is not stored yet. */
+  private pending: ArchiveCheckpoint | undefined;
+  private isOverwriteForbidden = false;
+
+  constructor(
+    private readonly store: BackupObjectStore,
+    private readonly folder: string,
+    private readonly key: Buffer | undefined,
+  ) {}
+
+  /** Returns the latest checkpoint, if there is one. */
+  async read(): Promise<ArchiveCheckpoint | undefined> {
+    if (this.pending) return this.pending;
+    const names = [ARCHIVE_CHECKPOINT_FILE, ...(await this.listDated()).slice(-1)];
+    const found = (await Promise.all(names.map((name) => this.get(name)))).flatMap(
+      (checkpoint) => checkpoint ?? [],
+    );
+    return found.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).at(-1);
+  }
+
+  async write(reached: ArchiveCheckpoint): Promise<void> {
+    this.pending = reached;
+    if (hasAdvanced(this.stored, reached) || performance.now() - this.storedAt >= IDLE_CHECKPOINT_INTERVAL_MS)
+      await this.flush();
+  }
+
+  /** Stores the pending checkpoint. */
+  async flush(): Promise<void> {
+    const { pending: newer } = this;
+    if (newer === undefined) return;
+    if (!this.isOverwriteForbidden)
+      this.isOverwriteForbidden = await this.put(ARCHIVE_CHECKPOINT_FILE, newer).then(
+        () => false,
+        ignoreRetentionError,
+      );
+    if (this.isOverwriteForbidden) await this.put(formatDatedName(newer), newer);
+    [this.stored, this.storedAt, this.pending] = [newer, performance.now(), undefined];
+  }
+
+  /**
+   * Returns the names of all dated checkpoints except the latest, oldest first and relative to the folder.
+   */
+  async listSuperseded(): Promise<readonly string[]> {
+    return (await this.listDated()).slice(0, -1);
+  }
+
+  private async listDated(): Promise<string[]> {
+    const names: string[] = [];
+    for await (const { key } of this.store.list(joinObjectKey(this.folder, `${NAME_PREFIX}-`)))
+      names.push(key.slice(this.folder.length + 1));
+    return names.sort();
+  }
+
+  private async put(name: string, reached: ArchiveCheckpoint): Promise<void> {
+    const path = joinObjectKey(this.folder, name);
+    const signed = this.key === undefined ? reached : signManifest({ ...reached, path }, this.key);
+    await this.store.put(path, Readable.from([Buffer.from(`${JSON.stringify(signed, undefined, 1)}\n`)]));
+  }
+
+  /** Returns undefined for a checkpoint that is missing, was modified, or was copied from another path. */
+  private async get(name: string): Promise<ArchiveCheckpoint | undefined> {
+    const path = joinObjectKey(this.folder, name);
+    try {
+      const checkpoint = parseArchiveCheckpoint(path, await readObjectText(this.store, path));
+      return isSignedWithKey(checkpoint, this.key) && !isAuthentic(path, checkpoint, this.key)
+        ? undefined
+        : checkpoint;
+    } catch (error) {
+      if (error instanceof ObjectNotFoundError) return undefined;
+      throw error;
+    }
+  }
+}
+
+function isAuthentic(path: string, checkpoint: ArchiveCheckpoint, key: Buffer | undefined): boolean {
+  try {
+    verifyManifestSignature(path, checkpoint, key);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * A checkpoint is trusted if it is signed in the same way as the last segment. An unsigned checkpoint next to
+ * a segment with a signed path was not written by the archiver.
+ */
+export function isCheckpointTrusted(
+  checkpoint: ArchiveCheckpoint,
+  last: ArchiveSegment | undefined,
+  key?: Buffer,
+): boolean {
+  if (key === undefined || isSignedWithKey(checkpoint, key)) return true;
+  return checkpoint.encrypted === undefined
+    ? last?.path === undefined
+    : last === undefined || !isSignedWithKey(last, key);
+}
+
+/** Returns true if a retention policy caused the error, and rethrows any other error. */
+export function ignoreRetentionError(error: unknown): true {
+  if (error instanceof RetentionPolicyError) return true;
+  throw error;
+}

@@ -1,0 +1,44 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { describeManifest, isDurable } from "../../../api/plan/recoverable";
+import type { BackupManifest } from "../../../api/wire/backups";
+import { verifyManifestSignature } from "../catalog/encryption";
+import { openBackupStore } from "../../store/open";
+import { storeBackupManifest } from "../../backup/physical";
+import { readManifestText } from "./storedBackups";
+
+const PATH = "5e0c/base/20261121T023000Z-4b0c1a5e";
+const MANIFEST: BackupManifest = {
+  format: 1,
+  clusterId: "5e0c",
+  cluster: "shop",
+  namespace: "retail",
+  backup: "nightly",
+  gtids: "",
+  version: "9.7.4",
+  source: "shop-1",
+  begunAt: "2026-11-21T02:30:00Z",
+  endedAt: "2026-11-21T02:40:00Z",
+  dataBytes: 0,
+  storedBytes: 0,
+  parts: [],
+  options: {},
+};
+
+test.each([
+  ["the owner's backup is durable", undefined, true],
+  ["a guest's backup is not durable", true, false],
+] as const)("by its signed manifest, %s", async (_, isGuest, expected) => {
+  const folder = mkdtempSync(join(tmpdir(), "guest-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const store = await openBackupStore({ kind: "directory", path: folder });
+  const progress = { phase: () => undefined, add: () => undefined, at: () => undefined };
+  const around = { store, progress, signal: new AbortController().signal };
+  const key = Buffer.alloc(32, 1);
+  await storeBackupManifest(MANIFEST, { config: { path: PATH, scratch: folder, isGuest }, around, key });
+  const stored = JSON.parse((await readManifestText(store, PATH)) ?? "") as BackupManifest;
+  verifyManifestSignature(PATH, stored, key);
+  expect(isDurable(describeManifest(PATH, stored))).toBe(expected);
+});

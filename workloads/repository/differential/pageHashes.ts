@@ -1,0 +1,102 @@
+/**
+ * A full backup stores a hash of every page, so that a differential backup can find the changed pages without
+ * downloading the data. The hashes take 1 GiB per TiB, so they are only ever streamed.
+ */
+import { hash } from "node:crypto";
+import { ByteReader } from "../../binlog/byteReader";
+import type { DataFileReader } from "../backups/tar";
+import { encodeRecord, readExactly, readRecord } from "./records";
+
+/** Part of the stored format. Every file is divided in this way, whatever its InnoDB page size. */
+export const PAGE_BYTES = 2 ** 14;
+/** Part of the stored format: the length to which SHA-256 is truncated. */
+const HASH_BYTES = 16;
+
+const countPages = (bytes: number): number => Math.ceil(bytes / PAGE_BYTES);
+
+function hashPages(chunk: Buffer): Buffer {
+  const hashes = Buffer.alloc(countPages(chunk.length) * HASH_BYTES);
+  for (let page = 0; page * PAGE_BYTES < chunk.length; page += 1) {
+    const content = chunk.subarray(page * PAGE_BYTES, (page + 1) * PAGE_BYTES);
+    hash("sha256", content, "buffer").copy(hashes, page * HASH_BYTES, 0, HASH_BYTES);
+  }
+  return hashes;
+}
+
+/** Regroups a file's chunks so that each starts at a page boundary. Aligned chunks are not copied. */
+export async function* alignToPages(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let rest: Buffer = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    const joined = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
+    const alignedBytes = joined.length - (joined.length % PAGE_BYTES);
+    rest = joined.subarray(alignedBytes);
+    if (alignedBytes > 0) yield joined.subarray(0, alignedBytes);
+  }
+  if (rest.length > 0) yield rest;
+}
+
+/** Hashes the files while `consume` reads them, so that a full backup reads its data only once. */
+export async function recordPageHashes<Result>(
+  readFile: DataFileReader,
+  write: (bytes: Buffer) => Promise<void>,
+  consume: (readFile: DataFileReader) => Promise<Result>,
+): Promise<Result> {
+  const result = await consume(async function* (entry) {
+    await write(encodeRecord({ type: "file", name: entry.name, bytes: entry.bytes }));
+    for await (const chunk of alignToPages(readFile(entry))) {
+      await write(hashPages(chunk));
+      yield chunk;
+    }
+  });
+  await write(encodeRecord({ type: "end" }));
+  return result;
+}
+
+/** The order of `listDataDirectory`, in which `a/b` comes before `a.ibd`. */
+const isListedBefore = (name: string, other: string): boolean =>
+  name.replaceAll("/", "\0") < other.replaceAll("/", "\0");
+
+/** Compares files with a base's hashes in one pass. Its methods throw InvalidRecordStreamError. */
+export class BasePageHashes {
+  private readonly reader: ByteReader;
+  /** The base's file at the reader's position, or undefined after the last one. */
+  private file: { readonly name: string; readonly endOffset: number } | undefined = {
+    name: "",
+    endOffset: 0,
+  };
+
+  constructor(source: AsyncIterable<Buffer>) {
+    this.reader = new ByteReader(source);
+  }
+
+  /**
+   * Returns whether each page of the chunk is unchanged. Files must come in the order of `listDataDirectory`,
+   * each with all its chunks from `alignToPages`.
+   */
+  async compareNextChunk(name: string, chunk: Buffer): Promise<boolean[]> {
+    await this.skipToFile(name);
+    const pages = countPages(chunk.length);
+    const available = this.file?.name === name ? this.file.endOffset - this.reader.offset : 0;
+    const stored = await readExactly(this.reader, Math.min(available, pages * HASH_BYTES));
+    const current = hashPages(chunk.subarray(0, (stored.length / HASH_BYTES) * PAGE_BYTES));
+    return Array.from({ length: pages }, (_, page) => {
+      const [from, to] = [page * HASH_BYTES, (page + 1) * HASH_BYTES];
+      return to <= stored.length && stored.compare(current, from, to, from, to) === 0;
+    });
+  }
+
+  close(): Promise<void> {
+    return this.reader.close();
+  }
+
+  private async skipToFile(name: string): Promise<void> {
+    while (this.file !== undefined && isListedBefore(this.file.name, name)) {
+      await this.reader.skipTo(this.file.endOffset);
+      const record = await readRecord(this.reader, "file", "end");
+      this.file =
+        record.type === "end"
+          ? undefined
+          : { name: record.name, endOffset: this.reader.offset + countPages(record.bytes) * HASH_BYTES };
+    }
+  }
+}

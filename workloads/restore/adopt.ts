@@ -1,0 +1,75 @@
+/**
+ * Bootstraps a cluster from a volume created from a user's VolumeSnapshot (spec.storage.dataSource). The
+ * snapshot may be of a Porpoise instance or of any MySQL server that keeps its data in one file system.
+ */
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import type { AdoptSnapshotConfig } from "../../api/wire/snapshots";
+import type { GtidText } from "../../api/mysql/gtid";
+import { listDataDirectory } from "../repository/backups/tar";
+import type { BackupJobDependencies } from "../backup/physical";
+import { buildJobMysqldConfig, readMysqldBinaryVersion } from "../job/mysqld";
+import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
+import { inspectDataDirectory } from "../dataDirectory/inspectData";
+import { getVolumeDatadir, runCrashRecovery, takeOverSnapshotVolume } from "../backup/snapshot";
+import { resolveRestoreDestination } from "../dataDirectory/target";
+
+export interface AdoptedVolumeResult {
+  readonly path: string;
+  readonly gtids: GtidText;
+  readonly version: string;
+  readonly dataBytes: number;
+  /** The user accounts, as user@host. */
+  readonly accounts: readonly string[];
+}
+
+/**
+ * The data dictionary, which identifies a data directory of MySQL 8.0 or newer whatever the folder is called.
+ */
+const DICTIONARY = "mysql.ibd";
+/** Third-party images keep the data directory up to two levels deep. */
+const MAX_SEARCH_DEPTH = 2;
+
+/** Recovers the data in place, unless an earlier attempt has already done so. */
+export async function adoptSnapshotVolume(
+  config: AdoptSnapshotConfig,
+  dependencies: Pick<BackupJobDependencies, "progress" | "signal">,
+): Promise<AdoptedVolumeResult> {
+  const { data, options, snapshot } = config;
+  const target = resolveRestoreDestination({ data });
+  const path = `VolumeSnapshot ${snapshot}`;
+  const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
+  const summary = { path, version: await readMysqldBinaryVersion(program) };
+  const done = await readRestoreMarker(target);
+  if (done?.path === path)
+    return { ...summary, gtids: done.gtids, dataBytes: 0, accounts: done.accounts ?? [] };
+  const partial = getPartialDatadir(target);
+  const datadir = await locateDataDirectory(data);
+  if (datadir === undefined)
+    throw new Error(`${path} contains no data directory of MySQL 8.0 or newer: ${DICTIONARY} was not found`);
+  dependencies.progress.phase("checking");
+  await takeOverSnapshotVolume(data, partial, datadir);
+  await runCrashRecovery(program, partial, { options });
+  const { gtids, accounts } = await inspectDataDirectory(program, partial, options);
+  const dataBytes = (await listDataDirectory(partial)).reduce((sum, { bytes }) => sum + bytes, 0);
+  await commitRestoredDatadir(target, { path, clusterId: "", gtids, accounts });
+  return { ...summary, gtids, dataBytes, accounts };
+}
+
+/** Tries the standard location first, because a Porpoise volume may also hold data that was set aside. */
+async function locateDataDirectory(volume: string): Promise<string | undefined> {
+  const own = getVolumeDatadir(volume);
+  return (await findData(own, 0)) ?? findData(volume);
+}
+
+/** Finds a folder with a data dictionary, checking each folder before its subfolders. */
+async function findData(folder: string, depth = MAX_SEARCH_DEPTH): Promise<string | undefined> {
+  const names = await readdir(folder).catch((): string[] => []); // A file, or a folder that only root may read.
+  if (names.includes(DICTIONARY)) return folder;
+  if (depth === 0) return undefined;
+  for (const name of names.sort()) {
+    const found = await findData(join(folder, name), depth - 1);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}

@@ -1,0 +1,113 @@
+/**
+ * Clones another cluster's data onto a volume of this cluster, either as bootstrap data or alongside the live
+ * data. The clone is kept only if the other cluster has committed all of its transactions.
+ */
+import { rm, statfs } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import { formatQuantity } from "../../api/kinds/quantity";
+import { containsGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
+import type { CloneJobConfig } from "../../api/wire/clone";
+import { readPrimaryGtidSnapshot } from "../binlog/source";
+import type { BackupJobDependencies } from "../backup/physical";
+import { cloneIntoDirectory } from "../dataDirectory/clone";
+import { connectToCloneDonor, readReplicationCredentials } from "../dataDirectory/donor";
+import { buildJobMysqldConfig } from "../job/mysqld";
+import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
+import { inspectDataDirectory } from "../dataDirectory/inspectData";
+import type { JobProgressTracker } from "../job/progress";
+import {
+  assertVolumeEmpty,
+  clearStagedRestore,
+  RESERVED_VOLUME_FRACTION,
+  resolveRestoreDestination,
+} from "../dataDirectory/target";
+
+export interface ClusterCloneResult {
+  readonly path: string;
+  readonly gtids: GtidText;
+  /** The user accounts, as user@host. */
+  readonly accounts: readonly string[];
+}
+
+/** Fills the volume unless an earlier attempt has done so. A failure leaves no data behind. */
+export async function cloneCluster(
+  config: CloneJobConfig,
+  dependencies: Pick<BackupJobDependencies, "progress" | "signal">,
+): Promise<ClusterCloneResult> {
+  const { data, beside = false, clusterId } = config;
+  const path = `cluster ${clusterId}`;
+  const target = resolveRestoreDestination(config);
+  if (beside) await clearStagedRestore(target);
+  const done = await readRestoreMarker(target);
+  if (done?.path === path) return { path, gtids: done.gtids, accounts: done.accounts ?? [] };
+  if (!beside) await assertVolumeEmpty(data);
+  const partial = getPartialDatadir(target);
+  const scratch = `${partial}.scratch`;
+  const clear = () => Promise.all([partial, scratch].map((one) => rm(one, { recursive: true, force: true })));
+  await clear();
+  try {
+    const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
+    const account = await readReplicationCredentials(config.account);
+    const progress = await withFreeSpaceCheck(config, dependencies.progress);
+    const donor = await connectToCloneDonor(config, account);
+    progress.phase("copying");
+    const input = { program, config: { ...config, scratch }, account, donor, progress };
+    await cloneIntoDirectory(partial, input).finally(() => donor.close());
+    progress.phase("checking");
+    const { gtids, accounts } = await inspectDataDirectory(program, partial, donor.options);
+    await assertCommitted(config, gtids, dependencies.signal);
+    await commitRestoredDatadir(target, { path, clusterId, gtids, accounts });
+    return { path, gtids, accounts };
+  } finally {
+    await clear();
+  }
+}
+
+/**
+ * Fails the clone if the data will not fit. The donor reports its size only after the clone starts. Space is
+ * reserved for a live server on the same volume.
+ */
+async function withFreeSpaceCheck(
+  { data, beside }: CloneJobConfig,
+  progress: JobProgressTracker,
+): Promise<JobProgressTracker> {
+  const { bavail, blocks, bsize } = await statfs(data);
+  const freeBytes = bsize * (bavail - (beside === true ? RESERVED_VOLUME_FRACTION * blocks : 0));
+  return {
+    phase: (phase, totalBytes) => progress.phase(phase, totalBytes),
+    add: (bytes) => progress.add(bytes),
+    at(bytes, totalBytes = 0) {
+      if (totalBytes > freeBytes)
+        throw new Error(
+          `the donor has ${formatQuantity(totalBytes)} of data, but the volume has space for only ${formatQuantity(Math.max(0, freeBytes))}. Use a larger volume`,
+        );
+      progress.at(bytes, totalBytes);
+    },
+  };
+}
+
+/** Allows time for a failover in the source cluster. */
+const MAX_COMMIT_CHECKS = 15;
+
+/**
+ * A replica applies transactions before they are acknowledged, and a failover may discard them. @throws Error
+ * if the clone contains such a transaction
+ */
+async function assertCommitted(config: CloneJobConfig, gtids: GtidText, signal: AbortSignal): Promise<void> {
+  const { primary: source, account, tls } = config;
+  if (source === undefined) return;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      if (
+        containsGtidSet((await readPrimaryGtidSnapshot({ source, account, tls })).gtids, parseGtidSet(gtids))
+      )
+        return;
+      throw new Error(
+        `the clone of ${config.source.instance} contains transactions that its primary has not committed`,
+      );
+    } catch (error) {
+      if (attempt === MAX_COMMIT_CHECKS) throw error;
+    }
+    await sleep(1_000, undefined, { signal });
+  }
+}

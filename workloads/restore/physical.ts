@@ -1,0 +1,214 @@
+/**
+ * Restores a physical backup into a data directory and optionally replays archived binary logs up to a
+ * target. A restore succeeds only after mysqld has opened the data and found exactly the transactions in the
+ * manifest or replay plan.
+ */
+import { mkdir, rm, statfs } from "node:fs/promises";
+import type { RestoreJobConfig, RestoredDataMarker } from "../../api/wire/backups";
+import { formatGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
+import { verifyManifestSignature, readBackupKey } from "../repository/catalog/encryption";
+import { describeMissingBackupParts } from "../repository/catalog/layout";
+import { findRestoreIncompatibility } from "../repository/catalog/restorable";
+import { REPLAY_BATCH_BYTES, getReplayLogDirectory, replayBinlogs } from "./replay/replay";
+import { planBinlogReplay, type PlannedBinlogReplay } from "./replay/planReplay";
+import type { BackupJobDependencies } from "../backup/physical";
+import { assertDataKeyMatches } from "../dataDirectory/encryptionKeyCheck";
+import { downloadDataDirectory } from "../repository/transfer/download";
+import {
+  listStoreObjects,
+  readBackupManifest,
+  type StoredPhysicalBackup,
+} from "../repository/backups/storedBackups";
+import { findBackupToRestore } from "../repository/backups/storedBackupsChoice";
+import { buildJobMysqldConfig, readMysqldBinaryVersion, type JobMysqldConfig } from "../job/mysqld";
+import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
+import { inspectDataDirectory } from "../dataDirectory/inspectData";
+import { createByteRateLimiter } from "../job/rateLimiter";
+import { restoreSnapshotData } from "../backup/snapshot";
+import {
+  assertVolumeEmpty,
+  clearStagedRestore,
+  RESERVED_VOLUME_FRACTION,
+  resolveRestoreDestination,
+} from "../dataDirectory/target";
+
+export interface PhysicalRestoreResult extends StoredPhysicalBackup {
+  /** The transactions in the restored data. */
+  readonly gtids: GtidText;
+  /** For a point-in-time recovery, the commit time of the last transaction. */
+  readonly restoredTo?: string;
+  /** The user accounts, as user@host. */
+  readonly accounts?: readonly string[];
+}
+
+interface RestorePlan extends PhysicalRestoreResult {
+  /** The binary logs to replay after the backup. Absent if only the backup is restored. */
+  readonly way?: PlannedBinlogReplay;
+}
+
+/**
+ * Fills the volume unless an earlier attempt has done so. After a failure the volume is empty, unless it was
+ * created from a snapshot.
+ */
+export async function restorePhysicalBackup(
+  config: RestoreJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<PhysicalRestoreResult> {
+  const key = await readBackupKey(config.key);
+  const target = resolveRestoreDestination(config);
+  if (config.beside === true) await clearStagedRestore(target);
+  const marker = await readRestoreMarker(target);
+  if (marker?.asked !== undefined && marker.asked === serialiseRequest(config))
+    return readEarlierResult(marker, dependencies);
+  const plan = await planRestore(config, { around: dependencies, key });
+  if (marker?.path === plan.path && config.to === undefined) return { ...plan, accounts: marker.accounts };
+  const partial = getPartialDatadir(target);
+  if (!isSnapshotVolume(config)) await removeLeftovers(partial, config);
+  const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
+  await assertSuitable(plan, program, config);
+  await assertDataKeyMatches(plan.path, plan.manifest, config.encryption);
+  try {
+    const accounts = await restoreAndVerify(partial, plan, { config, around: dependencies, key, program });
+    const { path, manifest, gtids, restoredTo } = plan;
+    const { clusterId } = manifest;
+    await commitRestoredDatadir(target, {
+      path,
+      clusterId,
+      gtids,
+      restoredTo,
+      accounts,
+      asked: serialiseRequest(config),
+    });
+    return { ...plan, accounts };
+  } catch (error) {
+    dependencies.signal.throwIfAborted();
+    throw error;
+  } finally {
+    // On a snapshot's own volume the folder tells the next attempt that the volume has been used.
+    if (!isSnapshotVolume(config)) await rm(partial, { recursive: true, force: true });
+  }
+}
+
+/** Checks whether the target volume was itself created from the snapshot. */
+const isSnapshotVolume = ({ snapshot, data }: RestoreJobConfig): boolean => snapshot === data;
+
+/** Removes what a killed attempt left, including its binary logs, which use space that this attempt needs. */
+async function removeLeftovers(partial: string, { beside, data }: RestoreJobConfig): Promise<void> {
+  for (const left of [partial, getReplayLogDirectory(partial)])
+    await rm(left, { recursive: true, force: true });
+  if (beside !== true) await assertVolumeEmpty(data);
+}
+
+interface StoreAccess {
+  readonly around: BackupJobDependencies;
+  readonly key: Buffer | undefined;
+}
+
+interface RestoreAttempt extends StoreAccess {
+  readonly config: RestoreJobConfig;
+  readonly program: JobMysqldConfig;
+}
+
+/**
+ * @returns the user accounts
+ * @throws Error if the restored data does not match the plan
+ */
+async function restoreAndVerify(
+  partial: string,
+  plan: RestorePlan,
+  work: RestoreAttempt,
+): Promise<readonly string[]> {
+  const { config, around: dependencies, program } = work;
+  const missing = describeMissingBackupParts(
+    plan.path,
+    plan.manifest,
+    await listStoreObjects(dependencies.store, plan.path),
+  );
+  if (missing.length > 0) throw new Error(`${plan.path} cannot be restored: ${missing.join("; ")}`);
+  await restoreBaseData(partial, plan, work);
+  const pace = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
+  if (plan.way) await replayBinlogs(partial, { ...plan.way, program, around: dependencies, pace });
+  dependencies.progress.phase("checking");
+  const { gtids, accounts } = await inspectDataDirectory(program, partial, plan.manifest.options);
+  if (gtids !== plan.gtids)
+    throw new Error(
+      `the restored data contains ${gtids || "no transactions"}, but it should contain ${plan.gtids}`,
+    );
+  return accounts;
+}
+
+async function restoreBaseData(partial: string, plan: RestorePlan, work: RestoreAttempt): Promise<void> {
+  const { config, around: dependencies, program } = work;
+  const { data, snapshot } = config;
+  const { manifest } = plan;
+  const { snapshot: snapshotName } = manifest;
+  if ((snapshot === undefined) !== (snapshotName === undefined))
+    throw new Error(
+      snapshotName === undefined
+        ? `${plan.path} is not a snapshot backup, but the volume was created from a snapshot`
+        : `${plan.path} is a snapshot backup (VolumeSnapshot ${snapshotName}). Restore it by the name of its MySQLBackup, or set spec.storage.dataSource on a new cluster`,
+    );
+  if (snapshot !== undefined)
+    return restoreSnapshotData(
+      partial,
+      { data, snapshot },
+      { program, manifest, progress: dependencies.progress },
+    );
+  await mkdir(partial, { mode: 0o750 });
+  const pace = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
+  await downloadDataDirectory(partial, plan, { ...dependencies, key: work.key, pace });
+}
+
+/**
+ * Identifies a point-in-time request, so that a retry does not plan again against an archive that has grown
+ * since.
+ */
+const serialiseRequest = ({ path, clusterId, to, skipGtids }: RestoreJobConfig): string | undefined =>
+  to && JSON.stringify({ path, clusterId, to, skipGtids });
+
+async function readEarlierResult(
+  marker: RestoredDataMarker,
+  { store }: BackupJobDependencies,
+): Promise<PhysicalRestoreResult> {
+  const { path, gtids, restoredTo, accounts } = marker;
+  const manifest = await readBackupManifest(store, path);
+  if (manifest === undefined)
+    throw new Error(`the data was restored, but backup ${path} has since been deleted`);
+  return { path, manifest, gtids, accounts, ...(restoredTo !== undefined && { restoredTo }) };
+}
+
+async function planRestore(
+  config: RestoreJobConfig,
+  { around: dependencies, key }: StoreAccess,
+): Promise<RestorePlan> {
+  const { store, signal } = dependencies;
+  if (config.to) {
+    const serverVersion = await readMysqldBinaryVersion(buildJobMysqldConfig(config, signal));
+    const way = await planBinlogReplay(config, { store, key, signal, serverVersion });
+    const { base, gtids, restoredTo } = way.plan;
+    const restorePlan = { ...base, way, gtids: formatGtidSet(gtids) };
+    return { ...restorePlan, ...(restoredTo !== undefined && { restoredTo }) };
+  }
+  const found = await findBackupToRestore(store, config);
+  const { path, manifest } = found;
+  verifyManifestSignature(path, manifest, key);
+  return { ...found, gtids: formatGtidSet(parseGtidSet(manifest.gtids)) };
+}
+
+async function assertSuitable(
+  { path, manifest, way }: RestorePlan,
+  program: JobMysqldConfig,
+  config: RestoreJobConfig,
+): Promise<void> {
+  const { data, beside = false } = config;
+  const { bavail, blocks, bsize } = await statfs(data);
+  const problem = findRestoreIncompatibility(path, manifest, {
+    version: await readMysqldBinaryVersion(program),
+    freeBytes: isSnapshotVolume(config) ? Infinity : bavail * bsize,
+    // A live server on the same volume keeps writing during the restore.
+    spareBytes:
+      (beside ? RESERVED_VOLUME_FRACTION * blocks * bsize : 0) +
+      (way && way.plan.pieces.length > 0 ? 2 * REPLAY_BATCH_BYTES : 0),
+  });
+  if (problem !== undefined) throw new Error(problem);
+}

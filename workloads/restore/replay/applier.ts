@@ -1,0 +1,222 @@
+/**
+ * Replays archived segments by giving them to mysqld as relay logs. The server's own applier needs half the
+ * work of sending it statements. However, it silently skips missing files and transactions with its own
+ * server ID, so both cases must be handled explicitly.
+ */
+import { randomBytes } from "node:crypto";
+import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  countGtids,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtidSet,
+  type GtidSet,
+} from "../../../api/mysql/gtid";
+import { DISABLED_STORAGE_ENGINES } from "../../../api/mysql/initialData";
+import { JobMysqld, type JobMysqldOptions, type JobMysqldConfig, type SqlResultRow } from "../../job/mysqld";
+
+/** A temporary account, because the Job knows none of the passwords in the restored data. */
+const ACCOUNT = "porpoise-replay";
+const ACCOUNT_FILE = "account.sql";
+
+const POLL_INTERVAL_MS = 250;
+/** One idle poll is not enough, because the applier may be about to read the next transaction. */
+const MAX_IDLE_POLLS = 8;
+
+/**
+ * Uses a member's applier settings (agent/mysqld/config/config.ts), so that the result is the same. Grant tables
+ * stay enabled: without them mysqld loads no components, and a view that calls MD5() could not be created.
+ */
+const buildApplierOptions = (folder: string): JobMysqldOptions => ({
+  skip_replica_start: "ON",
+  init_file: join(folder, ACCOUNT_FILE),
+  disabled_storage_engines: DISABLED_STORAGE_ENGINES,
+  replica_exec_mode: "STRICT",
+  replica_max_allowed_packet: "1073741824",
+  replicate_ignore_table: "mysql.slave_worker_info",
+  relay_log: join(folder, "log"),
+  relay_log_index: join(folder, "log.index"),
+  relay_log_recovery: "OFF",
+  // A batch may have to be applied a second time.
+  relay_log_purge: "OFF",
+  // The replication status tables work without instruments.
+  performance_schema_instrument: "%=OFF",
+  performance_schema_consumer_global_instrumentation: "OFF",
+  // Otherwise transactions with this server's ID are skipped silently.
+  replicate_same_server_id: "ON",
+  // Needed for accounts with partial revokes, and harmless if there are none.
+  partial_revokes: "ON",
+  // After a power failure the restore starts again. The data is on disk once mysqld has stopped.
+  innodb_flush_log_at_trx_commit: "0",
+  innodb_doublewrite: "OFF",
+  innodb_redo_log_capacity: "256M",
+});
+
+/**
+ * Saves the update of the applier's position in every transaction, but accepts only row events. MySQL has this
+ * mode since 8.0.27.
+ */
+const GTID_ONLY_CHANNEL = "/*!80027 , SOURCE_AUTO_POSITION = 1, REQUIRE_ROW_FORMAT = 1, GTID_ONLY = 1 */";
+const ANY_FORMAT_CHANNEL = ", SOURCE_AUTO_POSITION = 0 /*!80027 , REQUIRE_ROW_FORMAT = 0, GTID_ONLY = 0 */";
+
+interface RelayLogBatch {
+  readonly files: readonly string[];
+  readonly gtids: GtidSet;
+  onProgress(applied: number): void;
+}
+
+async function renameFiles(from: readonly string[], to: readonly string[]): Promise<void> {
+  for (const [index, file] of from.entries()) await rename(file, to[index] as string);
+}
+
+export interface BinlogApplierOptions {
+  readonly datadir: string;
+  /** The folder for relay logs, which is emptied first. */
+  readonly folder: string;
+  /** The data format and memory options. */
+  readonly options: JobMysqldOptions;
+  /** Transactions that must never be applied, now or later. */
+  readonly skip: GtidSet;
+}
+
+export class BinlogApplier {
+  private constructor(
+    private readonly server: JobMysqld,
+    private readonly folder: string,
+  ) {}
+
+  static async start(program: JobMysqldConfig, input: BinlogApplierOptions): Promise<BinlogApplier> {
+    const { datadir, folder, options, skip } = input;
+    await rm(folder, { recursive: true, force: true });
+    await mkdir(folder, { mode: 0o750 });
+    const password = `Aa1-${randomBytes(16).toString("hex")}`; // The prefix satisfies password policies.
+    const account = [
+      `CREATE USER '${ACCOUNT}'@localhost IDENTIFIED BY '${password}';`,
+      `GRANT ALL ON *.* TO '${ACCOUNT}'@localhost WITH GRANT OPTION;`,
+    ];
+    await writeFile(join(folder, ACCOUNT_FILE), `${account.join("\n")}\n`, { mode: 0o600 });
+    const server = await JobMysqld.start({ ...program, account: { user: ACCOUNT, password } }, datadir, {
+      ...options,
+      ...buildApplierOptions(folder),
+    });
+    const applier = new BinlogApplier(server, folder);
+    try {
+      await rm(join(folder, ACCOUNT_FILE));
+      await server.query("RESET REPLICA ALL");
+      // Data that is discarded after any failure needs no crash recovery. The setting is stored with the data.
+      await server.query("ALTER INSTANCE DISABLE INNODB REDO_LOG");
+      if (skip.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(skip)}'`);
+      return applier;
+    } catch (error) {
+      await server.kill();
+      throw error;
+    }
+  }
+
+  /**
+   * Applies these files and removes them. They must be in the relay log folder, and not be named `log.*`.
+   * @param gtids all transactions in the files
+   * @param onProgress receives the fraction that has been applied
+   * @throws Error with MySQL's message, which names the transaction
+   */
+  async apply(
+    files: readonly string[],
+    gtids: GtidSet,
+    onProgress: (applied: number) => void,
+  ): Promise<void> {
+    const batch = { files: files.map((file) => join(this.folder, file)), gtids, onProgress };
+    // A privileged session can log statements, which the fast channel rejects. The second attempt skips the
+    // transactions that the first one applied.
+    const failure =
+      (await this.runChannel(GTID_ONLY_CHANNEL, batch)) && (await this.runChannel(ANY_FORMAT_CHANNEL, batch));
+    if (failure !== undefined) throw new Error(failure);
+    for (const file of batch.files) await rm(file);
+  }
+
+  /** @returns why the batch was not applied completely */
+  private async runChannel(settings: string, batch: RelayLogBatch): Promise<string | undefined> {
+    const { server, folder } = this;
+    const { files } = batch;
+    await server.query(
+      `CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'archive.invalid', SOURCE_USER = 'none' ${settings}`,
+    );
+    // A GTID-only channel cannot be pointed at a file, so the files replace empty relay logs of its own. It
+    // keeps the first and the last.
+    for (let count = 0; count <= files.length; count += 1) await server.query("FLUSH RELAY LOGS");
+    const index = await readFile(join(folder, "log.index"), "utf8");
+    const logs = index
+      .trimEnd()
+      .split("\n")
+      .slice(-files.length - 1, -1);
+    await renameFiles(files, logs);
+    await server.query("START REPLICA SQL_THREAD");
+    const failure = await this.waitUntilApplied(batch);
+    await server.query("STOP REPLICA");
+    await renameFiles(logs, files);
+    await server.query("RESET REPLICA ALL");
+    for (const name of await readdir(folder)) if (name.startsWith("log.")) await rm(join(folder, name));
+    return failure;
+  }
+
+  private async waitUntilApplied({ gtids, onProgress }: RelayLogBatch): Promise<string | undefined> {
+    for (let idle = 0; ; await sleep(POLL_INTERVAL_MS)) {
+      const state = await this.readState();
+      const remaining = subtractGtidSet(gtids, state.executed);
+      onProgress(1 - countGtids(remaining) / Math.max(1, countGtids(gtids)));
+      if (remaining.size === 0) return undefined;
+      if (state.failure !== undefined) return `binary log replay failed: ${state.failure}`;
+      if (idle === MAX_IDLE_POLLS)
+        return `binary log replay finished without applying ${formatGtidSet(remaining)}`;
+      idle = state.isIdle ? idle + 1 : 0;
+    }
+  }
+
+  private async readState(): Promise<ApplierState> {
+    const [executed] = await this.server.query("SELECT @@GLOBAL.gtid_executed gtids");
+    const [status = {}] = await this.server.query("SHOW REPLICA STATUS");
+    // Reading the workers while they exit can crash mysqld, and they exit when the channel rejects an event.
+    const isReading = String(status["Replica_SQL_Running"]) === "Yes" && !hasReadAllLogs(status);
+    const workers = isReading ? [] : await this.server.query(WORKERS);
+    return { executed: parseGtidSet(String(executed?.["gtids"])), ...evaluateApplierStatus(status, workers) };
+  }
+
+  /** Shuts down cleanly so that the data needs no recovery. */
+  async stop(): Promise<void> {
+    await this.server.query("ALTER INSTANCE ENABLE INNODB REDO_LOG");
+    await this.server.query(`DROP USER IF EXISTS '${ACCOUNT}'@localhost`);
+    await this.server.stop();
+    await rm(this.folder, { recursive: true, force: true });
+  }
+
+  /** Cleans up after a failure. Does nothing after `stop`. */
+  async kill(): Promise<void> {
+    await this.server.kill();
+    await rm(this.folder, { recursive: true, force: true });
+  }
+}
+
+const WORKERS =
+  "SELECT last_error_number number, last_error_message message, applying_transaction applying FROM performance_schema.replication_applier_status_by_worker";
+
+interface ApplierStatus {
+  /** MySQL's error message. */
+  readonly failure?: string;
+  /** Everything in the files was read, and nothing is being applied. */
+  readonly isIdle: boolean;
+}
+
+type ApplierState = ApplierStatus & { readonly executed: GtidSet };
+
+const hasReadAllLogs = (status: SqlResultRow): boolean =>
+  String(status["Replica_SQL_Running_State"]).includes("has read all relay log");
+
+/** Combines `SHOW REPLICA STATUS` with the workers' status, which names the failed transaction. */
+export function evaluateApplierStatus(status: SqlResultRow, workers: readonly SqlResultRow[]): ApplierStatus {
+  const isIdle = hasReadAllLogs(status) && workers.every(({ applying }) => String(applying ?? "") === "");
+  if (String(status["Replica_SQL_Running"]) === "Yes") return { isIdle };
+  const worker = workers.find(({ number }) => Number(number) !== 0);
+  const failure = String(worker?.["message"] ?? status["Last_SQL_Error"] ?? "");
+  return { isIdle, failure: failure === "" ? "the applier stopped without an error message" : failure };
+}

@@ -1,0 +1,191 @@
+/** Tests how a point-in-time recovery is planned from a store, without mysqld. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { BackupManifest, RestoreTarget } from "../../../api/wire/backups";
+import { BinlogSegmentStore } from "../../repository/archive/segments";
+import { signManifest } from "../../repository/catalog/encryption";
+import { formatBackupPartName } from "../../repository/catalog/layout";
+import { openBackupStore } from "../../store/open";
+import type { BackupObjectStore } from "../../store/store";
+import { planBinlogReplay } from "./planReplay";
+
+const ID = "5e0c1f7a-0000-4000-8000-000000000001";
+const GTIDS = "aaaaaaaa-0000-4000-8000-000000000001:1-9";
+const PATH = `${ID}/base/20261121T023000Z-4b0c1a5e`;
+
+let directory: string;
+let store: BackupObjectStore;
+beforeEach(async () => {
+  directory = mkdtempSync(join(tmpdir(), "porpoise-way-"));
+  store = await openBackupStore({ kind: "directory", path: directory });
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+const put = (key: string, value: object): Promise<void> =>
+  store.put(key, Readable.from([Buffer.from(JSON.stringify(value))]));
+
+async function backUp(path: string, endedAt: Date, key?: Buffer, version = "9.7.4"): Promise<void> {
+  const part = { name: formatBackupPartName(0), bytes: 2, sha256: "0".repeat(64) };
+  const manifest: BackupManifest = {
+    format: 1,
+    clusterId: ID,
+    cluster: "shop",
+    namespace: "retail",
+    backup: "nightly",
+    gtids: GTIDS,
+    version,
+    source: "shop-1",
+    begunAt: endedAt.toISOString(),
+    endedAt: endedAt.toISOString(),
+    dataBytes: 1,
+    storedBytes: 2,
+    parts: [part],
+    options: {},
+  };
+  await put(`${path}/${part.name}`, {});
+  const iv = "0".repeat(32);
+  await put(
+    `${path}/manifest.json`,
+    key === undefined ? manifest : signManifest({ ...manifest, parts: [{ ...part, iv }] }, key),
+  );
+}
+
+const writeCheckpoint = (at: Date): Promise<void> =>
+  put(`${ID}/log/reached.json`, { format: 1, at: at.toISOString(), gtids: GTIDS, number: 0 });
+const find = (path: string, time: Date) =>
+  planBinlogReplay(
+    { store: { kind: "directory", path: directory }, path, to: { time: time.toISOString() }, data: "/data" },
+    { store, key: undefined, signal: AbortSignal.timeout(50_000) },
+  );
+const ago = (seconds: number): Date => new Date(Date.now() - seconds * 1_000);
+
+test("waits for the archive to reach a very recent target time", async () => {
+  await backUp(PATH, ago(600));
+  await writeCheckpoint(ago(30));
+  const finding = find(ID, ago(1));
+  setTimeout(() => void writeCheckpoint(new Date()), 1_000);
+  expect((await finding).plan).toMatchObject({ base: { path: PATH }, pieces: [] });
+}, 30_000);
+
+test("passes over a backup that a replica made during an upgrade that was rolled back", async () => {
+  await backUp(PATH, ago(600), undefined, "8.0.33");
+  await backUp(`${ID}/base/20261122T023000Z-4b0c1a5e`, ago(300), undefined, "8.4.2");
+  await writeCheckpoint(ago(0));
+  const { plan } = await planBinlogReplay(
+    { store: { kind: "directory", path: directory }, path: ID, to: { latest: true }, data: "/data" },
+    { store, key: undefined, signal: AbortSignal.timeout(50_000), serverVersion: "8.0.33" },
+  );
+  expect(plan.base.path).toBe(PATH);
+});
+
+test("does not wait for an archive that stopped long ago", async () => {
+  await backUp(PATH, ago(6_000));
+  await writeCheckpoint(ago(3_000));
+  await expect(find(PATH, ago(1))).rejects.toThrow(
+    /is after the end of the binary log archive: the latest restorable time is/,
+  );
+});
+
+test("skips an incomplete backup, and reports it if no other backup is usable", async () => {
+  const newer = `${ID}/base/20261122T023000Z-4b0c1a5e`;
+  await backUp(PATH, ago(6_000));
+  await backUp(newer, ago(3_000));
+  await writeCheckpoint(ago(10));
+  await store.delete([`${newer}/${formatBackupPartName(0)}`]);
+  expect((await find(ID, ago(60))).plan.base.path).toBe(PATH);
+  await store.delete([`${PATH}/${formatBackupPartName(0)}`]);
+  await expect(find(ID, ago(60))).rejects.toThrow(
+    new RegExp(
+      `^no backup can be restored to the target: backup ${PATH} is incomplete: data\\.0000\\.tar\\.zst is missing; backup ${newer} is incomplete`,
+    ),
+  );
+});
+
+const uuid = GTIDS.slice(0, 36);
+
+test("ignores a segment that is archived while a restore to latest is being planned", async () => {
+  await backUp(PATH, ago(600));
+  await writeCheckpoint(ago(10));
+  const reached = { format: 1, at: ago(1).toISOString(), gtids: `${uuid}:1-10`, number: 1 };
+  const busy: BackupObjectStore = Object.assign(Object.create(store) as BackupObjectStore, {
+    async *list(prefix: string) {
+      yield* store.list(prefix);
+      if (prefix.endsWith("/log/")) await put(`${ID}/log/reached.json`, reached); // As if a segment was added.
+    },
+  });
+  const config = { store: { kind: "directory", path: directory }, path: ID, data: "/data" } as const;
+  const access = { store: busy, key: undefined, signal: AbortSignal.timeout(50_000) };
+  const { plan } = await planBinlogReplay({ ...config, to: { latest: true } }, access);
+  expect(plan).toMatchObject({ base: { path: PATH }, pieces: [] });
+});
+
+describe("archive whose encryption key was changed", () => {
+  const [former, present] = ["a", "b"].map((digit) => Buffer.from(digit.repeat(64), "hex"));
+  const none = { firstCommit: ago(300).toISOString(), lastCommit: ago(300).toISOString(), version: "9.7.4" };
+  const piece = async (
+    number: number,
+    { key, ...gtids }: { before: string; gtids: string; key?: Buffer },
+  ) => {
+    const data = Readable.from([Buffer.from(`piece ${number}`)]) as AsyncIterable<Buffer>;
+    const facts = { ...none, ...gtids, serverUuid: uuid };
+    await new BinlogSegmentStore(store, ID, key).add(number, { data, facts });
+  };
+  const latest = (key: Buffer | undefined) =>
+    planBinlogReplay(
+      { store: { kind: "directory", path: directory }, path: ID, to: { latest: true }, data: "/data" },
+      { store, key, signal: AbortSignal.timeout(50_000) },
+    );
+
+  test.each<[string, Buffer | undefined]>([
+    ["another key", former],
+    ["no key", undefined],
+  ])("restores from a later backup although older segments use %s", async (_, key) => {
+    for (const number of [1, 2, 3, 4])
+      await piece(number, { before: `${uuid}:1-${number}`, gtids: `${uuid}:${number + 1}`, key });
+    await piece(5, { before: `${uuid}:1-5`, gtids: `${uuid}:6-9`, key: present });
+    await piece(6, { before: `${uuid}:1-9`, gtids: `${uuid}:10-12`, key: present });
+    await backUp(PATH, ago(600), present); // It holds 1 to 9.
+    const reached = { format: 1, at: ago(30).toISOString(), gtids: `${uuid}:1-12`, number: 6 } as const;
+    await new BinlogSegmentStore(store, ID, present).marks.write(reached);
+    const { plan } = await latest(present);
+    expect(plan.pieces.map(({ number }) => number)).toEqual([6]);
+    await expect(latest(former)).rejects.toThrow(
+      /is encrypted with key [0-9a-f]{16}, but the supplied key is [0-9a-f]{16}/,
+    );
+  });
+});
+
+test("rejects latest, and any time after the last segment, for an encrypted archive without a signed checkpoint", async () => {
+  const key = Buffer.alloc(32, 1);
+  const pieces = new BinlogSegmentStore(store, ID, key);
+  await backUp(PATH, ago(600), key);
+  const at = ago(300).toISOString();
+  const facts = { before: GTIDS, gtids: `${uuid}:10`, firstCommit: at, lastCommit: at, version: "9.7.4" };
+  const data = Readable.from([Buffer.from("a piece")]) as AsyncIterable<Buffer>;
+  await pieces.add(1, { data, facts: { ...facts, serverUuid: uuid } });
+  // An unsigned checkpoint, as written by an attacker who has removed the later segments.
+  await writeCheckpoint(ago(10));
+  const access = { store, key, signal: AbortSignal.timeout(50_000) };
+  const find = (to: RestoreTarget) =>
+    planBinlogReplay({ store: { kind: "directory", path: directory }, path: ID, to, data: "/data" }, access);
+  await expect(find({ latest: true })).rejects.toThrow(
+    /^cannot verify where the binary log archive of cluster \S+ ends/,
+  );
+  await expect(find({ time: ago(200).toISOString() })).rejects.toThrow(
+    /is after the end of the binary log archive/,
+  );
+  await pieces.marks.write({ format: 1, at: ago(10).toISOString(), gtids: `${uuid}:1-10`, number: 1 });
+  expect((await find({ latest: true })).plan.pieces).toHaveLength(1);
+  await store.delete([`${ID}/log/0000000001.json`]);
+  await expect(find({ latest: true })).rejects.toThrow("it is missing 1 transaction committed");
+});
+
+test("rejects point-in-time recovery when there is no archive", async () => {
+  await backUp(PATH, ago(60));
+  await expect(find(PATH, ago(1))).rejects.toThrow(
+    /has no archived binary logs of cluster .*, so point-in-time recovery is not possible/,
+  );
+});

@@ -1,0 +1,117 @@
+/** Tests the parts of a replay that need no mysqld: transaction headers, timestamps and applier status. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { formatGtidSet } from "../../../api/mysql/gtid";
+import { formatCommitTime } from "../../binlog/spool";
+import { evaluateApplierStatus } from "./applier";
+import { parseTimestampMicros } from "../../binlog/timestamp";
+import {
+  scanBinlogSegment,
+  readBinlogTransactions,
+  type BinlogTransactionExtent,
+} from "../../binlog/transactions";
+
+const SERVER = "03e720b1-e5ba-11f1-ab5e-02fc00000001";
+/** Written by mysqld 9.7.4. */
+const FILE = readFileSync(join(__dirname, "../../../agent/binlog/testdata/tagged.000001"));
+
+async function* inChunks(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
+  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
+}
+
+async function readAll(size: number): Promise<BinlogTransactionExtent[]> {
+  const found: BinlogTransactionExtent[] = [];
+  for await (const one of readBinlogTransactions(inChunks(FILE, size))) found.push(one);
+  return found;
+}
+
+describe("segment scanning", () => {
+  test("finds tagged and untagged transactions however the stream is split", async () => {
+    const whole = await readAll(FILE.length);
+    expect(whole.map(({ gtid, offset, end }) => [gtid.replace(SERVER, "own"), offset, end])).toEqual([
+      ["own:1", 158, 334],
+      ["own:2", 334, 528],
+      ["own:3", 528, 793],
+      ["own:foo:1", 793, 1_058],
+      ["aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:7", 1_058, expect.any(Number)],
+    ]);
+    for (const size of [1, 7, 100]) expect(await readAll(size)).toEqual(whole);
+  });
+
+  test("stops at the first transaction beyond the target", async () => {
+    const [first, second, third] = await readAll(FILE.length);
+    const scan = (until?: BinlogTransactionExtent) =>
+      scanBinlogSegment(inChunks(FILE, 64), ({ gtid }) => gtid === until?.gtid).then(
+        ({ gtids, ...more }) => ({
+          gtids: formatGtidSet(gtids).replace(SERVER, "own"),
+          ...more,
+        }),
+      );
+    expect(await scan(third)).toEqual({ gtids: "own:1-2", end: 528, lastCommit: second?.committed });
+    expect(await scan(first)).toEqual({ gtids: "", end: 158 });
+    expect((await scan()).end).toBeUndefined();
+  });
+
+  test("rejects data that is not a binary log", async () => {
+    await expect(scanBinlogSegment(inChunks(Buffer.from("no log"), 4), () => false)).rejects.toThrow(
+      /not a binary log/,
+    );
+  });
+});
+
+test.each([
+  ["2026-11-13T02:30:00Z", "2026-11-13T02:30:00.000000Z"],
+  ["2026-11-13T02:30:00.1234567+02:00", "2026-11-13T00:30:00.123456Z"],
+  ["2026-11-13T02:30Z", "2026-11-13T02:30:00.000000Z"],
+  ["2026-11-13t02:30:59.5z", "2026-11-13T02:30:59.500000Z"],
+])("parses the timestamp %s", (text, is) => expect(formatCommitTime(parseTimestampMicros(text))).toBe(is));
+
+test.each(["2026-11-13T02:30:00", "2026-13-13T02:30:00Z", "yesterday"])(
+  "rejects %s as a timestamp",
+  (text) => {
+    expect(() => parseTimestampMicros(text)).toThrow(
+      /is not a valid timestamp with a time zone\. Use the form/,
+    );
+  },
+);
+
+test.each(["3026-11-21T00:00:00Z", "0001-11-21T00:00:00Z"])(
+  "rejects %s, which cannot be represented in microseconds",
+  (text) => expect(() => parseTimestampMicros(text)).toThrow("is out of range. Use a year from 1685 to 2254"),
+);
+
+const RUNS = { Replica_SQL_Running: "Yes", Replica_SQL_Running_State: "Reading event from the relay log" };
+const READ = {
+  ...RUNS,
+  Replica_SQL_Running_State: "Replica has read all relay log; waiting for more updates",
+};
+const STOPPED = {
+  Replica_SQL_Running: "No",
+  Replica_SQL_Running_State: "",
+  Last_SQL_Error: "Coordinator stopped",
+};
+
+test.each([
+  ["it is reading the relay log", RUNS, [{ number: 0, applying: "" }], { isIdle: false }],
+  ["a worker is still applying", READ, [{ number: 0, applying: `${SERVER}:5` }], { isIdle: false }],
+  ["everything is applied", READ, [{ number: 0, applying: "" }], { isIdle: true }],
+  [
+    "a worker has failed",
+    STOPPED,
+    [
+      { number: 0, message: "", applying: "" },
+      { number: 1032, message: "Worker 2 failed executing transaction" },
+    ],
+    { isIdle: false, failure: "Worker 2 failed executing transaction" },
+  ],
+  ["the coordinator has failed", STOPPED, [], { isIdle: false, failure: "Coordinator stopped" }],
+  [
+    "it has stopped without an error",
+    { Replica_SQL_Running: "No" },
+    [],
+    { isIdle: false, failure: "the applier stopped without an error message" },
+  ],
+])("evaluates the applier's status when %s", (_, status, workers, is) =>
+  expect(evaluateApplierStatus(status, workers)).toEqual(is),
+);

@@ -1,0 +1,155 @@
+/**
+ * Replays the archive on top of a backup, up to the plan's target. The next batch of binary logs is
+ * downloaded while one is applied, so the volume needs space for two in addition to the data.
+ */
+import { createWriteStream } from "node:fs";
+import { stat, truncate } from "node:fs/promises";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import type { ArchiveSegment } from "../../../api/wire/archive";
+import {
+  parseGtidSet,
+  subtractGtidSet,
+  unionGtidSets,
+  EMPTY_GTID_SET,
+  type GtidSet,
+} from "../../../api/mysql/gtid";
+import { POD_ENV } from "../../../api/wire/paths";
+import { compareSeries, getMysqlSeriesName } from "../../../api/mysql/versions";
+import type { BackupJobDependencies } from "../../backup/physical";
+import { translateDiskError } from "../../job/diskErrors";
+import { readMysqldBinaryVersion, type JobMysqldConfig } from "../../job/mysqld";
+import type { ByteRateLimiter } from "../../job/rateLimiter";
+import { BinlogApplier } from "./applier";
+import type { PointInTimeRecoveryPlan } from "./plan";
+import { buildReplaySizeOptions } from "./sizing";
+import type { StoredBinlogArchive } from "../../repository/archive/storedArchive";
+
+const MIB = 2 ** 20;
+/** The uncompressed size of a batch. A segment is never split, whatever its size. */
+export const REPLAY_BATCH_BYTES = 128 * MIB;
+
+export interface BinlogReplayOptions {
+  readonly plan: PointInTimeRecoveryPlan;
+  readonly archive: StoredBinlogArchive;
+  readonly program: JobMysqldConfig;
+  readonly around: Pick<BackupJobDependencies, "progress" | "signal">;
+  readonly pace: ByteRateLimiter;
+  /** Defaults to REPLAY_BATCH_BYTES. */
+  readonly batchBytes?: number;
+}
+
+/** Returns the folder for the logs being replayed, next to the data directory. */
+export const getReplayLogDirectory = (datadir: string): string => `${datadir}.relay`;
+
+/** Rolls the restored backup forward to the target. After a failure the data is incomplete. */
+export async function replayBinlogs(datadir: string, context: BinlogReplayOptions): Promise<void> {
+  const { plan, program, around } = context;
+  if (plan.pieces.length === 0) return;
+  await assertReadable(plan.pieces, program);
+  around.progress.phase(
+    "replaying",
+    plan.pieces.reduce((sum, { bytes }) => sum + bytes, 0),
+  );
+  const folder = getReplayLogDirectory(datadir);
+  const sizes = buildReplaySizeOptions(Number(process.env[POD_ENV.memory]) || 0, availableParallelism());
+  const options = { ...plan.base.manifest.options, ...sizes };
+  const applier = await BinlogApplier.start(program, { datadir, folder, options, skip: plan.skipped });
+  try {
+    await replayBatches(applier, folder, context);
+    await applier.stop();
+  } catch (error) {
+    around.signal.throwIfAborted();
+    throw error;
+  } finally {
+    await applier.kill();
+  }
+}
+
+/** @throws Error if a newer MySQL series wrote any segment, since this mysqld may not understand it */
+async function assertReadable(pieces: readonly ArchiveSegment[], program: JobMysqldConfig): Promise<void> {
+  const own = await readMysqldBinaryVersion(program);
+  const newer = pieces.find(
+    ({ version }) => compareSeries(getMysqlSeriesName(version), getMysqlSeriesName(own)) > 0,
+  );
+  if (newer)
+    throw new Error(
+      `the binary logs since ${newer.firstCommit} are from MySQL ${newer.version}, but the target runs ${own}. Restore with the newer version, or to an earlier time`,
+    );
+}
+
+/** Consecutive segments and the files that hold them. */
+interface DownloadedBatch {
+  readonly segments: readonly ArchiveSegment[];
+  readonly files: readonly string[];
+}
+
+/** No download is in progress when this returns or throws. */
+export async function replayBatches(
+  applier: Pick<BinlogApplier, "apply">,
+  folder: string,
+  context: Omit<BinlogReplayOptions, "program">,
+): Promise<void> {
+  const { plan, around } = context;
+  const failure = new AbortController();
+  const signal = AbortSignal.any([around.signal, failure.signal]);
+  const download = (from: number) =>
+    downloadBatch(folder, from, { ...context, around: { ...around, signal } });
+  let next = download(0);
+  try {
+    for (let [downloaded, appliedBytes] = [0, 0]; downloaded < plan.pieces.length;) {
+      const { segments, files } = await next;
+      downloaded += segments.length;
+      next = download(downloaded);
+      next.catch(() => undefined); // The error is thrown when the batch's turn comes.
+      const storedBytes = segments.reduce((sum, { bytes }) => sum + bytes, 0);
+      await applier.apply(files, collectTargetGtids(segments, plan), (fraction) =>
+        around.progress.at(appliedBytes + Math.floor(fraction * storedBytes)),
+      );
+      appliedBytes += storedBytes;
+    }
+  } finally {
+    failure.abort();
+    await next.catch(() => undefined);
+  }
+}
+
+async function downloadBatch(
+  folder: string,
+  from: number,
+  context: Omit<BinlogReplayOptions, "program">,
+): Promise<DownloadedBatch> {
+  const { plan, batchBytes = REPLAY_BATCH_BYTES } = context;
+  const files: string[] = [];
+  for (let [at, unpacked] = [from, 0]; at < plan.pieces.length && unpacked < batchBytes; at += 1) {
+    const name = `segment.${at}`;
+    unpacked += await downloadSegment(join(folder, name), at, context);
+    files.push(name);
+  }
+  return { segments: plan.pieces.slice(from, from + files.length), files };
+}
+
+/** Returns the segments' transactions, excluding any after the target. */
+function collectTargetGtids(pieces: readonly ArchiveSegment[], { gtids }: PointInTimeRecoveryPlan): GtidSet {
+  const all = pieces.map((segment) => parseGtidSet(segment.gtids)).reduce(unionGtidSets, EMPTY_GTID_SET);
+  return subtractGtidSet(all, subtractGtidSet(all, gtids));
+}
+
+/** @returns the size of the written file */
+async function downloadSegment(
+  file: string,
+  at: number,
+  { plan, archive, around, pace }: Omit<BinlogReplayOptions, "program">,
+): Promise<number> {
+  const segment = plan.pieces[at] as ArchiveSegment;
+  try {
+    await pipeline(archive.open(segment), createWriteStream(file), { signal: around.signal });
+  } catch (error) {
+    around.signal.throwIfAborted();
+    throw translateDiskError(error) ?? (await archive.explain(segment, error));
+  }
+  await pace(segment.bytes);
+  if (at === plan.pieces.length - 1 && plan.end !== undefined) await truncate(file, plan.end);
+  return (await stat(file)).size;
+}

@@ -1,0 +1,236 @@
+import { randomUUID } from "node:crypto";
+import type { Agent } from "node:https";
+import { Readable } from "node:stream";
+import {
+  AnonymousCredential,
+  BlobServiceClient,
+  StorageSharedKeyCredential,
+  type BlockBlobClient,
+  type ContainerClient,
+} from "@azure/storage-blob";
+import type { AzureStoreConfig } from "../../api/wire/backups";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { AZURE_CREDENTIAL_KEYS } from "../../api/wire/storeKeys";
+import type { ObjectStoreBackend, ObjectDownload, StoreBackendOptions } from "./backend";
+import { createAzureWorkloadCredential } from "./azureIdentity";
+import { createMissingCredentialsError, type StoreCredentials } from "./credentials";
+import { WorkloadIdentityError } from "./identity";
+import {
+  readFirstUploadPart,
+  UPLOAD_PART_BYTES,
+  splitIntoUploadParts,
+  sendUploadParts,
+  prependUploadPart,
+  type MultipartUploadPart,
+} from "./multipart";
+import { collectErrorCodes, classifyStoreError, type StoreErrorCategory } from "./problems";
+import { StoreRequestRunner } from "./requests";
+import { buildFolderEntry, StoreError, type ListOptions, type StoredObject } from "./store";
+
+const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
+  BlobNotFound: "no object",
+  ContainerNotFound: "missing",
+  ContainerBeingDeleted: "missing",
+  AuthenticationFailed: "credentials",
+  InvalidAuthenticationInfo: "credentials",
+  AuthorizationFailure: "rights",
+  AuthorizationPermissionMismatch: "rights",
+  AccountIsDisabled: "rights",
+  BlobImmutableDueToPolicy: "kept",
+  BlobImmutableDueToLegalHold: "kept",
+  BlobArchived: "archived",
+  ServerBusy: "busy",
+};
+
+const ALREADY_EXISTS_CODES = ["BlobAlreadyExists", "ConditionNotMet"];
+
+const AUTHENTICATION_FAILED = /failed to authenticate the request/i;
+
+export class AzureBlobBackend implements ObjectStoreBackend {
+  readonly place: string;
+  readonly secrets: readonly string[];
+  private readonly container: ContainerClient;
+  private readonly requests: StoreRequestRunner;
+  private readonly concurrency: number;
+
+  private constructor(
+    container: ContainerClient,
+    private readonly encryption: Pick<AzureStoreConfig, "encryptionScope">,
+    { credentials, limits }: StoreBackendOptions,
+  ) {
+    this.container = container;
+    // Omits the query string, which may hold a signature.
+    const { origin, pathname } = new URL(container.url);
+    this.place = `container ${container.containerName} at ${origin}${pathname.replace(/\/[^/]*$/, "")}`;
+    this.secrets = credentials?.values ?? [];
+    this.requests = new StoreRequestRunner(limits, this.classifyError);
+    this.concurrency = limits.atOnce ?? 1;
+  }
+
+  static open(config: AzureStoreConfig, backendOptions: StoreBackendOptions): AzureBlobBackend {
+    return new AzureBlobBackend(
+      createAzureBlobClient(config, backendOptions.credentials, backendOptions.httpsAgent).getContainerClient(
+        config.container,
+      ),
+      { encryptionScope: config.encryptionScope },
+      backendOptions,
+    );
+  }
+
+  readonly classifyError = (error: unknown): StoreErrorCategory => {
+    if (error instanceof WorkloadIdentityError) return error.problem;
+    // For a wrong key, Azurite returns this code with the message that Azure uses for AuthenticationFailed.
+    const isBadKey =
+      collectErrorCodes(error).includes("AuthorizationFailure") &&
+      AUTHENTICATION_FAILED.test(getErrorMessage(error));
+    return isBadKey ? "credentials" : classifyStoreError(error, PROBLEMS);
+  };
+
+  async put(key: string, body: Readable): Promise<void> {
+    const blob = this.container.getBlockBlobClient(key);
+    const parts = splitIntoUploadParts(body, UPLOAD_PART_BYTES, this.concurrency);
+    const first = await readFirstUploadPart(parts);
+    if (first.last) {
+      const { bytes } = first;
+      return this.writeOnce(blob, bytes.length, () =>
+        this.requests.sendOnce(
+          (abortOptions) => blob.upload(bytes, bytes.length, { ...abortOptions, ...this.encryption }),
+          bytes.length,
+        ),
+      );
+    }
+    // A unique prefix keeps the blocks of concurrent writers apart.
+    const upload = randomUUID();
+    const blocks: string[] = [];
+    let size = 0;
+    const send = async ({ bytes }: MultipartUploadPart, number: number): Promise<void> => {
+      const block = Buffer.from(`${upload}-${String(number).padStart(5, "0")}`).toString("base64");
+      await this.requests.send(
+        (abortOptions) =>
+          blob.stageBlock(block, bytes, bytes.length, { ...abortOptions, ...this.encryption }),
+        bytes.length * this.concurrency,
+      );
+      blocks[number - 1] = block;
+      size += bytes.length;
+    };
+    await sendUploadParts(prependUploadPart(first, parts), send, this.concurrency);
+    await this.writeOnce(blob, size, () =>
+      this.requests.sendOnce((abortOptions) =>
+        blob.commitBlockList(blocks, { ...abortOptions, ...this.encryption }),
+      ),
+    );
+  }
+
+  /**
+   * In an immutable container, a write whose response was lost makes the retry fail. A blob of the right size
+   * counts as success.
+   */
+  private async writeOnce(blob: BlockBlobClient, size: number, write: () => Promise<unknown>): Promise<void> {
+    await this.requests.retry(async (attempt) => {
+      try {
+        await write();
+      } catch (error) {
+        if (attempt === 1 || this.classifyError(error) !== "kept") throw error;
+        const { contentLength } = await this.requests.sendOnce((abortOptions) =>
+          blob.getProperties(abortOptions),
+        );
+        if (contentLength !== size) throw error;
+      }
+    });
+  }
+
+  async create(key: string, body: Buffer): Promise<boolean> {
+    const blob: BlockBlobClient = this.container.getBlockBlobClient(key);
+    const conditions = { ifNoneMatch: "*" };
+    try {
+      await this.requests.sendOnce(
+        (abortOptions) => blob.upload(body, body.length, { ...abortOptions, ...this.encryption, conditions }),
+        body.length,
+      );
+      return true;
+    } catch (error) {
+      // An immutable container may report its policy instead of the conflict.
+      if (
+        collectErrorCodes(error).some((code) => ALREADY_EXISTS_CODES.includes(code)) ||
+        this.classifyError(error) === "kept"
+      )
+        return false;
+      throw error;
+    }
+  }
+
+  async read(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload> {
+    const blob = this.container.getBlobClient(key);
+    const conditions = version === undefined ? {} : { ifMatch: version };
+    // The SDK's own download retries have no idle timeout.
+    const options = { conditions, maxRetryRequests: 0 };
+    const response = await this.requests.send((abortOptions) =>
+      blob.download(from, end === undefined ? undefined : end - from, { ...abortOptions, ...options }),
+    );
+    const body = response.readableStreamBody as Readable | undefined;
+    return {
+      body: body ?? Readable.from([]),
+      bytes: from + (response.contentLength ?? 0),
+      version: response.etag,
+    };
+  }
+
+  async *list(prefix: string, { shallow }: ListOptions = {}): AsyncGenerator<StoredObject, void, void> {
+    let next: string | undefined;
+    do {
+      const page = { maxPageSize: 1_000, continuationToken: next };
+      const response = await this.requests.send(async (abortOptions) => {
+        const query = { ...abortOptions, prefix };
+        const blobs = shallow
+          ? this.container.listBlobsByHierarchy("/", query)
+          : this.container.listBlobsFlat(query);
+        return (await blobs.byPage(page).next()).value;
+      });
+      for (const { name, properties } of response.segment.blobItems)
+        yield { key: name, bytes: properties.contentLength ?? 0, storedAt: properties.lastModified };
+      for (const { name } of response.segment.blobPrefixes ?? []) yield buildFolderEntry(name);
+      next = response.continuationToken || undefined;
+    } while (next !== undefined);
+  }
+
+  async remove(key: string): Promise<void> {
+    const blob = this.container.getBlobClient(key);
+    await this.requests.send((abortOptions) => blob.delete({ ...abortOptions, deleteSnapshots: "include" }));
+  }
+}
+
+/** Uses the pod's workload identity if there are no credentials. @throws StoreError if they are incomplete */
+export function createAzureBlobClient(
+  { endpoint }: AzureStoreConfig,
+  credentials?: StoreCredentials,
+  agent?: Agent,
+): BlobServiceClient {
+  // The SDK passes `agent` on to its HTTP pipeline, although its own types omit the option.
+  const options = { retryOptions: { maxTries: 1 }, agent };
+  const connection = credentials?.find(...AZURE_CREDENTIAL_KEYS.connection);
+  if (connection !== undefined) return BlobServiceClient.fromConnectionString(connection, options);
+  const account = credentials?.find(...AZURE_CREDENTIAL_KEYS.account) ?? process.env.AZURE_STORAGE_ACCOUNT;
+  if (endpoint === undefined && account === undefined)
+    throw new StoreError(
+      "the Azure storage account is not specified; set azure.endpoint to https://ACCOUNT.blob.core.windows.net",
+    );
+  const url = endpoint?.replace(/\/+$/, "") ?? `https://${account}.blob.core.windows.net`;
+  if (credentials === undefined)
+    return new BlobServiceClient(url, createAzureWorkloadCredential(process.env, agent), options);
+  const sas = credentials.find(...AZURE_CREDENTIAL_KEYS.sas)?.replace(/^\?/, "");
+  if (sas !== undefined) return new BlobServiceClient(`${url}?${sas}`, new AnonymousCredential(), options);
+  const key = credentials.find(...AZURE_CREDENTIAL_KEYS.key);
+  if (key === undefined)
+    throw createMissingCredentialsError(
+      credentials,
+      "AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_CONNECTION_STRING",
+    );
+  return new BlobServiceClient(
+    url,
+    new StorageSharedKeyCredential(account ?? parseAccountName(url), key),
+    options,
+  );
+}
+
+/** Returns `shop` for https://shop.blob.core.windows.net. */
+const parseAccountName = (url: string): string => new URL(url).hostname.split(".")[0] ?? "";

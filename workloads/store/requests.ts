@@ -1,0 +1,86 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { computeBackoffMs } from "../../utils/backoff";
+import type { StoreErrorCategory } from "./problems";
+
+export interface StoreRequestLimits {
+  /** The timeout of one request. Requests with data get extra time to transfer it. */
+  readonly requestMs: number;
+  /** How long to keep retrying a failing request. */
+  readonly patienceMs: number;
+  /** The number of parts uploaded concurrently, if the store accepts them in any order. Defaults to 1. */
+  readonly atOnce?: number;
+  /** The number of ranges of a large object that are downloaded concurrently. Defaults to 1. */
+  readonly downloadsAtOnce?: number;
+}
+
+/** An unresponsive store causes a failure after two minutes, or three while a part is being uploaded. */
+export const DEFAULT_STORE_LIMITS: StoreRequestLimits = { requestMs: 30_000, patienceMs: 120_000 };
+
+/** A connection slower than 2 Mbit/s counts as broken. */
+const MIN_BYTES_PER_MS = 256;
+const RETRY_BACKOFF = { initialMs: 500, maxMs: 10_000 };
+
+/** Clock skew is included because the AWS SDK corrects its clock offset from the error response. */
+const TRANSIENT_CATEGORIES: readonly StoreErrorCategory[] = [
+  "no answer",
+  "no host",
+  "busy",
+  "clock",
+  "proxy unreachable",
+  "proxy upstream",
+];
+
+/** The option that lets an SDK call be cancelled. */
+export interface SdkAbortOptions {
+  readonly abortSignal: AbortSignal;
+}
+
+/**
+ * Applies timeouts and retries to one store's requests. The SDKs' own retries are disabled, because their
+ * timeouts are missing or inconsistent.
+ */
+export class StoreRequestRunner {
+  constructor(
+    private readonly limits: StoreRequestLimits,
+    private readonly classifyError: (error: unknown) => StoreErrorCategory,
+  ) {}
+
+  /** Sends a request with retries. `bytes` is the size of its payload. @throws the last error */
+  send<T>(request: (abortOptions: SdkAbortOptions) => Promise<T>, bytes = 0): Promise<T> {
+    return this.retry(() => this.sendOnce(request, bytes));
+  }
+
+  /** Calls `attempt` with 1, 2, … until it succeeds, fails permanently or runs out of time. */
+  async retry<T>(attempt: (number: number) => Promise<T>): Promise<T> {
+    const end = performance.now() + this.limits.patienceMs;
+    for (let number = 1; ; number++) {
+      try {
+        return await attempt(number);
+      } catch (error) {
+        const pauseMs = computeBackoffMs(RETRY_BACKOFF, number - 1);
+        // Always retries once, because a single dead connection with a large payload can use up the whole
+        // time.
+        const isOver = number > 1 && performance.now() + pauseMs > end;
+        if (isOver || !TRANSIENT_CATEGORIES.includes(this.classifyError(error))) throw error;
+        await sleep(pauseMs);
+      }
+    }
+  }
+
+  /** Sends a request once, with a timeout that does not cover a streamed response body. */
+  async sendOnce<T>(request: (abortOptions: SdkAbortOptions) => Promise<T>, bytes = 0): Promise<T> {
+    const ms = Math.round(this.limits.requestMs + bytes / MIN_BYTES_PER_MS);
+    const limit = new AbortController();
+    const timer = setTimeout(() => limit.abort(), ms);
+    try {
+      return await request({ abortSignal: limit.signal });
+    } catch (error) {
+      throw limit.signal.aborted ? createStoreTimeoutError(ms) : error;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+export const createStoreTimeoutError = (ms: number): Error =>
+  Object.assign(new Error(`no response for ${Math.round(ms / 1000)} s`), { code: "ETIMEDOUT" });
