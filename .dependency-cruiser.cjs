@@ -54,6 +54,7 @@ const WORKLOAD_LAYERS = `store job binlog repository dataDirectory backup restor
 const SHARED_LAYERS = [
   ...CORE_LAYERS.split(" ").map((folder) => `capabilities/core/${folder}/`),
   "capabilities/backup/jobs/",
+  "capabilities/accounts/connection/",
 ];
 
 /** The development tools, lowest first. */

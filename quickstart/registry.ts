@@ -8,9 +8,10 @@ import { COMPONENT_IMAGES } from "../api/mysql/images";
 import { SUPPORTED_MYSQL_SERIES } from "../api/mysql/versions";
 import { installMissingAptPackages } from "../scripts/lib/apt";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
-import { saveMysqlImage, savePorpoiseImage } from "../sandbox/images";
+import { savePorpoiseImage } from "../sandbox/images";
 import { UserFacingError, runHostCommand } from "../scripts/lib/run";
 import { runTimedStep } from "../test/kit/command/terminal";
+import { saveMysqlImage } from "../scripts/images/cache";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

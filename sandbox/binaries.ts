@@ -18,7 +18,6 @@ import { hasMicromamba, installCondaPackages } from "./conda";
 import { getBuildCacheDir } from "../scripts/lib/directories";
 import { getSandboxPaths } from "./config";
 import { chooseKubernetesOrigin, type KubernetesOrigin } from "./kubernetesOrigin";
-import { withFileLock } from "./lock";
 import { runGoBuild } from "./goBuild";
 import { logProgress, runLoggedStep } from "../scripts/lib/log";
 import {
@@ -32,6 +31,7 @@ import {
   runHostCommand,
   tryHostCommandSync,
 } from "../scripts/lib/run";
+import { withFileLock } from "../scripts/lib/fileLock";
 
 /** A program that is built from a folder in `go/`. */
 interface GoProgram {

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { getSandboxPaths } from "./config";
-import { readProcessStartTime } from "./processes";
+import { readProcessStartTime } from "../scripts/lib/fileLock";
 
 /** Builds a command line that runs `command` in a network namespace without changing its PID. */
 export function buildNetnsCommand(netns: string, command: readonly string[]): string[] {

@@ -8,8 +8,8 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { packImageLayer, writeOciLayout } from "../scripts/images/oci";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { LOCAL_IMAGE_NAMES } from "../scripts/images/names";
-import { getImageCacheDir, saveMysqlImage } from "./images";
 import { testOnLinux } from "../test/kit/platform";
+import { getImageCacheDir, saveMysqlImage } from "../scripts/images/cache";
 
 let dir: string;
 beforeEach(() => {

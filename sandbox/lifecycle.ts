@@ -13,11 +13,9 @@ import { buildSandboxImages } from "./images";
 import { kubectl } from "./kube";
 import {
   checkSandboxOwnership,
-  withFileLock,
-  readLockHolder,
-  isLockHolderAlive,
   releaseSandboxOwnership,
   claimSandboxOwnership,
+  readSandboxOwner,
 } from "./lock";
 import { logProgress, runLoggedStep } from "../scripts/lib/log";
 import { createSandboxNetwork } from "./network";
@@ -25,6 +23,7 @@ import { copyImageStoreToNode, startContainerd, startKubelet } from "./node";
 import { createSandboxPki } from "./pki";
 import { findDaemonPid, listCheckoutProcesses } from "./processes";
 import { pollUntilTrue } from "../scripts/lib/run";
+import { withFileLock, isLockHolderAlive } from "../scripts/lib/fileLock";
 
 /**
  * Builds anything that is missing, cleans up after a crash, starts the sandbox and waits until it is ready.
@@ -47,7 +46,7 @@ async function startUnlessRunning(): Promise<void> {
   if (dead !== undefined)
     await runLoggedStep(`cleaned up the crashed sandbox of ${dead}`, () => removeSandboxResources(dead));
   if (
-    readLockHolder() !== undefined ||
+    readSandboxOwner() !== undefined ||
     listSandboxLeftovers().length > 0 ||
     existsSync(getSandboxPaths().state)
   ) {
@@ -123,7 +122,7 @@ export const REQUIRED_SANDBOX_DAEMONS = [
 
 /** Checks that this checkout owns the machine's sandbox and that the sandbox works. */
 export async function isSandboxRunning(): Promise<boolean> {
-  const held = readLockHolder();
+  const held = readSandboxOwner();
   if (!held || held.checkout !== CHECKOUT_ROOT || !isLockHolderAlive(held)) return false;
   if (!existsSync(getSandboxPaths().kubeconfig)) return false;
   if (!REQUIRED_SANDBOX_DAEMONS.every((name) => findDaemonPid(name) !== undefined)) return false;
@@ -152,7 +151,7 @@ export async function tearDownSandbox({ force = false } = {}): Promise<void> {
 const EVICTION_TIMEOUT_MS = 600_000;
 
 async function evictOtherCheckout(): Promise<void> {
-  const held = readLockHolder();
+  const held = readSandboxOwner();
   if (!held || held.checkout === CHECKOUT_ROOT) return;
   const users = (): number[] => listCheckoutProcesses(held.checkout);
   if (users().length > 0)

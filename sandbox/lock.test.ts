@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
-import { classifySandboxLock, withFileLock } from "./lock";
-import { isProcessAlive, readProcessStartTime, listCheckoutProcesses } from "./processes";
+import { classifySandboxLock } from "./lock";
+import { listCheckoutProcesses } from "./processes";
 import { testOnLinux } from "../test/kit/platform";
+import { isProcessAlive, readProcessStartTime, withFileLock } from "../scripts/lib/fileLock";
 
 const dir = mkdtempSync(join(tmpdir(), "porpoise-lock-"));
 afterAll(() => rmSync(dir, { recursive: true }));

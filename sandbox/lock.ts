@@ -1,33 +1,16 @@
-/**
- * File locks between processes. They allow one sandbox per machine, and one build of each cached artefact at
- * a time.
- */
-import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
-import { dirname } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+/** The lock that allows one sandbox per machine. */
+import { closeSync, openSync, rmSync, writeSync } from "node:fs";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { SANDBOX_OWNER_FILE } from "./config";
-import { logProgress } from "../scripts/lib/log";
-import { isProcessAlive, readProcessStartTime } from "./processes";
 import { UserFacingError } from "../scripts/lib/run";
+import {
+  readProcessStartTime,
+  type LockHolder,
+  readLockHolder,
+  isLockHolderAlive,
+} from "../scripts/lib/fileLock";
 
-export interface LockHolder {
-  readonly checkout: string;
-  readonly pid: number;
-  /** Distinguishes the process from a later one with the same pid. */
-  readonly start?: string;
-}
-
-/** Returns undefined if the lock is free or its file is incomplete. */
-export function readLockHolder(file: string = SANDBOX_OWNER_FILE): LockHolder | undefined {
-  try {
-    return JSON.parse(readFileSync(file, "utf8")) as LockHolder;
-  } catch {
-    return undefined;
-  }
-}
-
-export const isLockHolderAlive = (held: LockHolder): boolean => isProcessAlive(held.pid, held.start);
+export const readSandboxOwner = (): LockHolder | undefined => readLockHolder(SANDBOX_OWNER_FILE);
 
 export function classifySandboxLock(
   held: LockHolder | undefined,
@@ -43,7 +26,7 @@ export function classifySandboxLock(
  * @throws UserFacingError if another checkout's sandbox is running.
  */
 export function checkSandboxOwnership(): string | undefined {
-  const held = readLockHolder();
+  const held = readSandboxOwner();
   const verdict = classifySandboxLock(held, {
     checkout: CHECKOUT_ROOT,
     alive: held !== undefined && isLockHolderAlive(held),
@@ -66,39 +49,3 @@ export function claimSandboxOwnership(pid: number): void {
 }
 
 export const releaseSandboxOwnership = (): void => rmSync(SANDBOX_OWNER_FILE, { force: true });
-
-/** Waits for the lock, runs `work` and releases the lock. */
-export async function withFileLock<T>(file: string, work: () => Promise<T>): Promise<T> {
-  mkdirSync(dirname(file), { recursive: true });
-  let hasLoggedWait = false;
-  while (!tryAcquireLock(file)) {
-    const held = readLockHolder(file);
-    if (held && !isLockHolderAlive(held)) {
-      rmSync(file, { force: true });
-      continue;
-    }
-    if (!hasLoggedWait && held)
-      logProgress(`waiting for process ${held.pid} in ${held.checkout} to release ${file}`);
-    hasLoggedWait = true;
-    await sleep(500);
-  }
-  try {
-    return await work();
-  } finally {
-    rmSync(file, { force: true });
-  }
-}
-
-function tryAcquireLock(file: string): boolean {
-  try {
-    const handle = openSync(file, "wx");
-    writeSync(
-      handle,
-      JSON.stringify({ checkout: CHECKOUT_ROOT, pid: process.pid, start: readProcessStartTime(process.pid) }),
-    );
-    closeSync(handle);
-    return true;
-  } catch {
-    return false;
-  }
-}

@@ -10,9 +10,8 @@ import { SANDBOX_OWNER_FILE, SANDBOX_NODES, getSandboxPaths } from "./config";
 import { isApiServerReady } from "./controlPlane";
 import { listSandboxLeftovers } from "./cleanup";
 import { runFaultCommand, FAULT_COMMAND_USAGE } from "./faultCommand";
-import { loadPorpoiseImage, loadImageArchive, saveMysqlImage, savePorpoiseImage } from "./images";
+import { loadPorpoiseImage, loadImageArchive, savePorpoiseImage } from "./images";
 import { kubectl } from "./kube";
-import { readLockHolder, isLockHolderAlive } from "./lock";
 import { logProgress } from "../scripts/lib/log";
 import { findDaemonPid } from "./processes";
 import { UserFacingError } from "../scripts/lib/run";
@@ -23,6 +22,9 @@ import {
   isSandboxRunning,
   startSandbox,
 } from "./lifecycle";
+import { readSandboxOwner } from "./lock";
+import { isLockHolderAlive } from "../scripts/lib/fileLock";
+import { saveMysqlImage } from "../scripts/images/cache";
 
 const COMMANDS: Record<string, { readonly help: string; readonly run: (args: string[]) => Promise<void> }> = {
   up: { help: "Start the sandbox, unless it is already running", run: startSandbox },
@@ -48,7 +50,7 @@ const COMMANDS: Record<string, { readonly help: string; readonly run: (args: str
 };
 
 async function printStatus(): Promise<void> {
-  const held = readLockHolder();
+  const held = readSandboxOwner();
   if (!held) return logProgress(`the sandbox is not running (no process holds ${SANDBOX_OWNER_FILE})`);
   logProgress(
     `held by ${held.checkout} (process ${held.pid}, ${isLockHolderAlive(held) ? "alive" : "dead"})`,

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { SANDBOX_CONTROL_PLANE, SANDBOX_NODES, getSandboxPaths } from "./config";
+import { isProcessAlive } from "../scripts/lib/fileLock";
 
 /** A process as /proc describes it. */
 export interface HostProcess {
@@ -16,23 +17,6 @@ function read(path: string): string | undefined {
   } catch {
     return undefined; // The process has exited.
   }
-}
-
-/**
- * Returns the start time in clock ticks since boot. PIDs are reused, so only both values together identify a
- * process.
- */
-export function readProcessStartTime(pid: number): string | undefined {
-  const stat = read(`/proc/${pid}/stat`);
-  // The start time is field 22. Count from after the command name, which can contain any character.
-  return stat?.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
-}
-
-/** Checks that the process with this PID and start time is running and is not a zombie. */
-export function isProcessAlive(pid: number, start: string | undefined): boolean {
-  const stat = read(`/proc/${pid}/stat`);
-  if (stat === undefined || stat.charAt(stat.lastIndexOf(")") + 2) === "Z") return false;
-  return start === undefined || readProcessStartTime(pid) === start;
 }
 
 /** Returns undefined if the process has exited. */

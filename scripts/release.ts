@@ -12,7 +12,6 @@ import { listShippedNpmPackages, UNUSED_NPM_PACKAGES } from "./images/base";
 import { POD_BUNDLE_ENTRY_POINTS } from "./images/bundle";
 import { writeMultiPlatformImage } from "./images/platforms";
 import { version } from "../package.json";
-import { buildMysqlReleaseImage, buildPorpoiseReleaseImage } from "../sandbox/images";
 import { LOCAL_IMAGE_NAMES } from "./images/names";
 import { installMissingAptPackages } from "./lib/apt";
 import { runHostCommand } from "./lib/run";
@@ -28,6 +27,7 @@ import {
   type ThirdPartyPackage,
   type ReleaseFileContents,
 } from "./release/sbom";
+import { buildMysqlReleaseImage, buildPorpoiseReleaseImage } from "./images/cache";
 
 const FOLDER = join(CHECKOUT_ROOT, "dist", "release");
 /** Holds intermediate files. */

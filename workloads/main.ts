@@ -39,7 +39,7 @@ import { runArchiver } from "./archiver/archiver";
 import { createArchiveStateReporter } from "./archiver/podReporter";
 import { extractBackupPaths, resolveBasePath } from "./repository/catalog/layout";
 import { deleteBackupUnlessNeeded, summariseDifferentials } from "./repository/differential/dependants";
-import { takePhysicalBackup, type BackupJobDependencies } from "./backup/physical";
+import { takePhysicalBackup } from "./backup/physical";
 import { listStoreObjects } from "./repository/backups/storedBackups";
 import { stageRestoredDatabases } from "./databaseRestore/stageDatabases";
 import { runDatabaseSwapStep } from "./databaseRestore/swapSteps";
@@ -61,6 +61,7 @@ import { runRestoreTest } from "./restoreTest/restoreTest";
 import { openBackupStore } from "./store/open";
 import { DEFAULT_STORE_LIMITS } from "./store/requests";
 import { openArchivedLogs } from "./archiver/search/archivedLogs";
+import type { BackupJobDependencies } from "./job/dependencies";
 
 /** Kubernetes limits a termination message to 4,096 bytes. */
 const MAX_MESSAGE_LENGTH = 3_000;

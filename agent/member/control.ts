@@ -7,7 +7,8 @@ import type { ExplainResult } from "../mysqld/explain";
 import type { UpgradeChecker } from "../mysqld/lifecycle/upgradeCheck";
 import type { SqlRow } from "../mysqld/connections/session";
 import type { AuthCacheWarmerPort } from "../accounts/users/logins/authCacheWarmer";
-import type { MysqldActionPort } from "../raft/mysqld/port";
+import type { MysqldSnapshot } from "../mysqld/snapshot";
+import type { LongTransactionSummary } from "../mysqld/clients/longTransactions";
 import type { PodLogSettings } from "../supervisor/logFormat";
 import type { ReplicationLinkSession } from "../replicaCluster/linkClient";
 
@@ -104,6 +105,26 @@ export interface DeclaredAccountsPort {
   inspectAccounts(request: AccountsInspectionRequest): Promise<AccountsInspection>;
 }
 
+export interface MysqldProcessControl {
+  /**
+   * Arms or disarms the watchdog, which stops a writable mysqld if the lease is not renewed. Resolves once
+   * the change is in effect.
+   */
+  watchdog(armed: boolean): Promise<void>;
+  /**
+   * Stops mysqld permanently: gracefully if it is fenced and no commit is waiting, and otherwise with
+   * SIGKILL. `limitMs` defaults to the rest of the pod's shutdown time.
+   */
+  stop(options: { readonly clean: boolean; readonly limitMs?: number }): Promise<void>;
+  /**
+   * Returns the long transactions and locks that a switchover would interrupt, if any.
+   * @throws Error if mysqld does not respond
+   */
+  findLongTransactions(): Promise<LongTransactionSummary | undefined>;
+  /** A snapshot for status pages; never for decisions of the core. */
+  snapshot(): MysqldSnapshot;
+}
+
 /** Everything that the agent needs from a member's mysqld, in any topology. */
 export type MemberMysqld = DynamicOptionsControl &
   MemberSettingsControl &
@@ -114,4 +135,4 @@ export type MemberMysqld = DynamicOptionsControl &
   MysqldDiagnosticsPort &
   SiteSwitchoverPort &
   UpgradeChecker &
-  Pick<MysqldActionPort, "watchdog" | "stop" | "findLongTransactions" | "snapshot">;
+  MysqldProcessControl;

@@ -392,3 +392,11 @@ export const buildFailIfSql = (condition: string): string =>
 /** The result is one row, in which `late` is 1 on a timeout. */
 export const buildWaitForGtidsQuery = (gtids: string, seconds: number): string =>
   `SELECT WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${seconds}) late`;
+
+/**
+ * With EVENTUAL, the session's statements never wait. With BEFORE, they wait for all of the group's earlier
+ * commits.
+ */
+export const EVENTUAL_CONSISTENCY_SQL = "SET SESSION group_replication_consistency='EVENTUAL'";
+
+export const BEFORE_CONSISTENCY_SQL = "SET SESSION group_replication_consistency='BEFORE'";

@@ -9,11 +9,11 @@ import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeNodejsBinary } from "../../scripts/images/node";
-import { unpackImageRoot } from "../../sandbox/images";
 import { UserFacingError } from "../../scripts/lib/run";
 import { reportScriptFailure } from "../../scripts/lib/fail";
 import { LoopbackCluster } from "../kit/process/cluster";
 import { waitUntil } from "../kit/waits";
+import { unpackImageRoot } from "../../scripts/images/cache";
 
 const LIMIT_MS = 1_800_000;
 /** The -P variant preserves argv[0], which mysqld uses to find its files. */

@@ -11,7 +11,7 @@ import { buildPeprModuleIfStale } from "../../scripts/images/porpoise";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { LOCAL_IMAGE_NAMES } from "../../scripts/images/names";
 import { getSandboxPaths } from "../../sandbox/config";
-import { loadImageArchive, saveMysqlImage } from "../../sandbox/images";
+import { loadImageArchive } from "../../sandbox/images";
 import { kubectl } from "../../sandbox/kube";
 import { runHostCommand } from "../../scripts/lib/run";
 import { isSandboxRunning, startSandbox } from "../../sandbox/lifecycle";
@@ -38,6 +38,7 @@ import { WriteLoadGenerator } from "../kit/clients/writers";
 import { loadHaproxyImage } from "../kit/proxy/image";
 import { waitForReadyProxyPods, observeProxyRollout, type ProxyRolloutStats } from "./proxyRollout";
 import { uninstallFromSandbox } from "./uninstall";
+import { saveMysqlImage } from "../../scripts/images/cache";
 
 const CLUSTER: ClusterRef = { namespace: "porpoise-upgrade", name: "shop" };
 const PROXIES = 2;

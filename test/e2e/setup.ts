@@ -15,9 +15,9 @@ import { loadImageArchive } from "../../sandbox/images";
 import { kubectl } from "../../sandbox/kube";
 import { isSandboxRunning } from "../../sandbox/lifecycle";
 import { stopEnforcingNetworkPolicies } from "../../sandbox/networkPolicies";
-import { withFileLock, readLockHolder, isLockHolderAlive } from "../../sandbox/lock";
 import { E2E_NAMESPACE, FAILURE_DIAGNOSTICS_DIR } from "../kit/cluster/e2eRun";
 import { clearWriteGaps, saveWriteGapResults } from "./support/writeGapResults";
+import { withFileLock, readLockHolder, isLockHolderAlive } from "../../scripts/lib/fileLock";
 
 const LOCK_FILE = join(tmpdir(), `${E2E_NAMESPACE}.lock`);
 

@@ -8,7 +8,7 @@ import { join, relative } from "node:path";
 import { UNUSED_DEBIAN_PATHS, extractDebianRoot } from "../../scripts/images/debian";
 import { installMissingAptPackages } from "../../scripts/lib/apt";
 import { getBuildCacheDir } from "../../scripts/lib/directories";
-import { withFileLock } from "../../sandbox/lock";
+import { withFileLock } from "../../scripts/lib/fileLock";
 
 export const DEBIAN_LIBRARY_DIRECTORY = "usr/lib/x86_64-linux-gnu";
 const LOADER = "ld-linux-x86-64.so.2";

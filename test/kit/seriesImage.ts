@@ -5,9 +5,9 @@
 import { chmodSync, cpSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 import { getBuildCacheDir } from "../../scripts/lib/directories";
-import { getImageCacheDir } from "../../sandbox/images";
 import { ensureCondaMysql } from "./process/condaMysql";
 import { packImageLayer, writeOciLayout, writeOciArchive } from "../../scripts/images/oci";
+import { getImageCacheDir } from "../../scripts/images/cache";
 
 const INSTALL_DIR = "opt/mysql";
 const COPIED_PATHS = ["bin/mysqld", "bin/mysql", "bin/mysqldump", "lib", "share/mysql"];

@@ -6,13 +6,14 @@ import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { BackupManifest } from "../../api/wire/backups";
 import { verifyManifestSignature } from "../../workloads/repository/catalog/encryption";
-import { storeBackupManifest, type BackupJobDependencies } from "../../workloads/backup/physical";
+import { storeBackupManifest } from "../../workloads/backup/physical";
 import { downloadDataDirectory } from "../../workloads/repository/transfer/download";
 import { createByteRateLimiter } from "../../workloads/job/rateLimiter";
 import { readBackupManifest } from "../../workloads/repository/backups/storedBackups";
 import { uploadDataDirectory } from "../../workloads/repository/transfer/upload";
 import { openBackupStore } from "../../workloads/store/open";
 import type { BackupObjectStore } from "../../workloads/store/store";
+import type { BackupJobDependencies } from "../../workloads/job/dependencies";
 
 /** Contents by path. An empty directory has the content null. */
 export type SampleFiles = Readonly<Record<string, Buffer | null>>;

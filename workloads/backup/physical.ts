@@ -18,23 +18,17 @@ import { formatBackupManifest } from "../repository/catalog/manifest";
 import { RetentionPolicyError, type BackupObjectStore } from "../store/store";
 import { cloneIntoDirectory } from "../dataDirectory/clone";
 import { readDataKeyFingerprint } from "../dataDirectory/encryptionKeyCheck";
-import { connectToCloneDonor, readReplicationCredentials, type CloneDonor } from "../dataDirectory/donor";
+import { connectToCloneDonor, type CloneDonor } from "../dataDirectory/donor";
 import {
   deleteStoredBackup,
   listStoreObjects,
   readBackupManifest,
 } from "../repository/backups/storedBackups";
 import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqldConfig } from "../job/mysqld";
-import type { JobProgressTracker } from "../job/progress";
 import { verifyCopiedData } from "../dataDirectory/verify";
 import { uploadDataDirectory, type UploadContext } from "../repository/transfer/upload";
-
-export interface BackupJobDependencies {
-  readonly store: BackupObjectStore;
-  readonly progress: JobProgressTracker;
-  /** Aborts when the Job is terminated. */
-  readonly signal: AbortSignal;
-}
+import { readReplicationCredentials } from "../job/credentials";
+import type { BackupJobDependencies } from "../job/dependencies";
 
 /** Limits the deletion of a failed backup's objects, because the pod may be terminating. */
 const CLEANUP_TIMEOUT_MS = 5_000;

@@ -4,80 +4,20 @@
  * transactions as executed that the data does not contain. InnoDB records its own commits, and the GTIDs of
  * no-op transactions are read from a member with complete logs (docs/adr/0019).
  */
-import { constants } from "node:fs";
-import { copyFile, mkdir, readdir, rename, rm } from "node:fs/promises";
-import { basename, join } from "node:path";
-import {
-  containsGtidSet,
-  formatGtidSet,
-  parseGtidSet,
-  subtractGtidSet,
-  type GtidSet,
-  type GtidText,
-} from "../../api/mysql/gtid";
-import { POD_PATHS } from "../../api/wire/paths";
+import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import type { BackupManifest } from "../../api/wire/backups";
 import type { SnapshotJobConfig } from "../../api/wire/snapshots";
 import { readBackupCommitStamp } from "../binlog/commitStamps";
 import { addNoOpTransactionGtids } from "../binlog/noOpTransactions";
-import { listDataDirectory, isIncludedInBackup } from "../repository/backups/tar";
-import {
-  storeBackupManifest,
-  runBackupOnce,
-  type BackupJobDependencies,
-  type BackupAttempt,
-} from "./physical";
+import { listDataDirectory } from "../repository/backups/tar";
+import { storeBackupManifest, runBackupOnce, type BackupAttempt } from "./physical";
 import { readDataKeyFingerprint } from "../dataDirectory/encryptionKeyCheck";
 import { connectToCloneDonor } from "../dataDirectory/donor";
-import {
-  COPIED_DATA_MYSQLD_OPTIONS,
-  JobMysqld,
-  NON_DURABLE_MYSQLD_OPTIONS,
-  buildJobMysqldConfig,
-  type JobMysqldOptions,
-  type JobMysqldConfig,
-} from "../job/mysqld";
-import { removeDatadirEntries } from "../dataDirectory/inspectData";
+import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig } from "../job/mysqld";
 import { verifyCopiedData } from "../dataDirectory/verify";
-import type { JobProgressTracker } from "../job/progress";
 import { readBackupManifest } from "../repository/backups/storedBackups";
-
-/** InnoDB uses these files to repair torn pages. */
-const DOUBLEWRITE = /^#ib_.*dblwr$/;
-
-/** Returns the data directory on a Porpoise volume. */
-export const getVolumeDatadir = (volume: string): string => join(volume, basename(POD_PATHS.datadir));
-
-/**
- * Runs crash recovery and shuts down cleanly. `gtids` is the data's complete GTID set, including transactions
- * that InnoDB does not record.
- * @throws Error if mysqld fails or the data contains other transactions
- */
-export async function runCrashRecovery(
-  program: JobMysqldConfig,
-  datadir: string,
-  { options, gtids }: { readonly options: JobMysqldOptions; readonly gtids?: GtidText },
-): Promise<void> {
-  await removeDatadirEntries(datadir, (name) => !isIncludedInBackup(name) && !DOUBLEWRITE.test(name));
-  const server = await JobMysqld.start(program, datadir, { ...options, ...COPIED_DATA_MYSQLD_OPTIONS });
-  try {
-    if (gtids !== undefined) await addMissingGtids(server, parseGtidSet(gtids));
-    await server.stop();
-  } finally {
-    await server.kill();
-  }
-}
-
-async function addMissingGtids(server: JobMysqld, gtids: GtidSet): Promise<void> {
-  const [row] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
-  const held = parseGtidSet(String(row?.["gtids"]));
-  if (!containsGtidSet(gtids, held))
-    throw new Error(
-      `the snapshot contains transactions that are not in its manifest: ${formatGtidSet(subtractGtidSet(held, gtids))}`,
-    );
-  const rest = subtractGtidSet(gtids, held);
-  if (rest.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(rest)}'`);
-}
+import type { BackupJobDependencies } from "../job/dependencies";
+import { getVolumeDatadir, runCrashRecovery } from "../dataDirectory/snapshotVolume";
 
 /** Verifies a snapshot and records it as a backup. Only the manifest is written to the store. */
 export const verifySnapshotBackup = (
@@ -131,62 +71,4 @@ async function verifyAndRecord({
     ...(lastTransaction && { lastTransaction }),
   };
   return storeBackupManifest(manifest, { config, around, key });
-}
-
-/**
- * Renames the volume's data directory to `partial` and deletes everything else, which belonged to the source
- * instance.
- * @throws Error if an earlier attempt has used the volume
- */
-export async function takeOverSnapshotVolume(
-  volume: string,
-  partial: string,
-  datadir = getVolumeDatadir(volume),
-): Promise<void> {
-  const names = await readdir(volume);
-  if (names.includes(basename(partial)))
-    throw new Error(
-      "an interrupted restore has already modified this volume. The next attempt will recreate it from the snapshot",
-    );
-  const others = names.filter((name) => name !== LOST_AND_FOUND_DIRECTORY);
-  if (datadir === volume) {
-    await mkdir(partial, { mode: 0o750 });
-    for (const name of others) await rename(join(volume, name), join(partial, name));
-    return;
-  }
-  await rename(datadir, partial);
-  for (const name of others) await rm(join(volume, name), { recursive: true, force: true });
-}
-
-/** Belongs to the file system and is readable only by root. */
-export const LOST_AND_FOUND_DIRECTORY = "lost+found";
-
-/** Moves a snapshot's data to `partial` if both are on the same volume, and copies it otherwise. */
-export async function restoreSnapshotData(
-  partial: string,
-  { data, snapshot }: { readonly data: string; readonly snapshot: string },
-  work: {
-    readonly program: JobMysqldConfig;
-    readonly manifest: Pick<BackupManifest, "options" | "gtids">;
-    readonly progress: JobProgressTracker;
-  },
-): Promise<void> {
-  const { program, manifest, progress } = work;
-  if (snapshot === data) {
-    await takeOverSnapshotVolume(data, partial);
-    return runCrashRecovery(program, partial, manifest);
-  }
-  const datadir = getVolumeDatadir(snapshot);
-  await runCrashRecovery(program, datadir, manifest);
-  const entries = await listDataDirectory(datadir);
-  progress.phase(
-    "copying",
-    entries.reduce((sum, { bytes }) => sum + bytes, 0),
-  );
-  await mkdir(partial, { mode: 0o750 });
-  for (const { name, bytes, isDirectory } of entries) {
-    if (isDirectory) await mkdir(join(partial, name), { mode: 0o750 });
-    else await copyFile(join(datadir, name), join(partial, name), constants.COPYFILE_FICLONE);
-    progress.add(bytes);
-  }
 }

@@ -15,9 +15,9 @@ import type { ArchiverConfig } from "../../api/wire/archive";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { extractPatchVersion } from "../../api/mysql/versions";
-import { readReplicationCredentials } from "../dataDirectory/donor";
 import { encodeBinlogDumpGtidCommand } from "./encode";
 import { BinlogEventReader, type BinlogEventChunk } from "./events";
+import { readReplicationCredentials } from "../job/credentials";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const QUERY_TIMEOUT_MS = 15_000;

@@ -8,7 +8,7 @@ import {
 } from "../../api/mysql/binlog";
 import { EMPTY_GTID_SET, parseGtidSet, unionGtidSets, type GtidSet } from "../../api/mysql/gtid";
 import { ByteReader } from "./byteReader";
-import type { ArchivedCommit, SegmentScanResult } from "../repository/archive/history";
+import type { EpochMicroseconds } from "./timestamp";
 
 export interface BinlogTransactionExtent extends ArchivedCommit {
   /** The transaction's first byte. `end` is the byte after its last. */
@@ -59,4 +59,18 @@ export async function scanBinlogSegment(
     last = transaction;
   }
   return { gtids: fold(), ...(last && { lastCommit: last.committed }) };
+}
+
+export interface ArchivedCommit {
+  readonly gtid: string;
+  readonly committed: EpochMicroseconds;
+}
+
+/** The part of a segment before the point at which a scan stopped. */
+export interface SegmentScanResult {
+  readonly gtids: GtidSet;
+  /** The offset in the uncompressed data at which the scan stopped. Absent if it read the whole segment. */
+  readonly end?: number;
+  /** The commit time of the last transaction, if there is one. */
+  readonly lastCommit?: EpochMicroseconds;
 }

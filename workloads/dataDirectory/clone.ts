@@ -9,9 +9,10 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { SEALED_KEYRING_FILE } from "../../lib/keyring/volume";
 import { retryInterruptedClone } from "./cloneRetry";
 import { appendDiskFullHint } from "../job/diskErrors";
-import type { ReplicationCredentials, CloneDonor } from "./donor";
+import type { CloneDonor } from "./donor";
 import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS, type JobMysqldConfig } from "../job/mysqld";
 import type { JobProgressTracker } from "../job/progress";
+import type { ReplicationCredentials } from "../job/credentials";
 
 const MIB = 2 ** 20;
 const PROGRESS_POLL_MS = 500;

@@ -8,16 +8,12 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { extractPatchVersion } from "../../api/mysql/versions";
 import type { DataFormatOption } from "../repository/catalog/options";
 import type { JobMysqldOptions } from "../job/mysqld";
+import type { ReplicationCredentials } from "../job/credentials";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const PING_INTERVAL_MS = 2_000;
 /** Long enough for a busy server. A failed server closes the connection or never responds. */
 const PING_TIMEOUT_MS = 15_000;
-
-export interface ReplicationCredentials {
-  readonly username: string;
-  readonly password: string;
-}
 
 /** MySQL's defaults for the options that must match the donor's in order to read its data. */
 const DATA_FORMAT_DEFAULTS: Readonly<Record<DataFormatOption, string>> = {
@@ -41,12 +37,6 @@ export interface CloneDonor {
   /** Opens another connection. */
   connect(): Promise<Connection>;
   close(): void;
-}
-
-/** Reads the replication account from a mounted Secret. */
-export async function readReplicationCredentials(folder: string): Promise<ReplicationCredentials> {
-  const read = async (key: string): Promise<string> => (await readFile(join(folder, key), "utf8")).trim();
-  return { username: await read("repl-username"), password: await read("repl-password") };
 }
 
 /** @throws Error naming the instance and why it cannot be read */

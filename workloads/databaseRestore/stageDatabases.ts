@@ -6,7 +6,6 @@
 import type { RestoreJobConfig } from "../../api/wire/backups";
 import type { PartialRestoreConfig, TableSelection } from "../../api/wire/restore";
 import { buildStagingDatabaseName } from "../../api/wire/stagingDatabases";
-import type { BackupJobDependencies } from "../backup/physical";
 import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqld } from "../job/mysqld";
 import { startDumpSourceServer } from "../dump/sourceServer";
 import { createByteRateLimiter } from "../job/rateLimiter";
@@ -30,6 +29,7 @@ import { renameDatabasesForStaging } from "./renameForStaging";
 import { buildTableScope, lowerCaseSelection, measureTables, renameTablesForStaging } from "./selectTables";
 import { SWAP_SESSION_SETUP_SQL } from "./storedObjects";
 import { assertParentsExist } from "./tableChecks";
+import type { BackupJobDependencies } from "../job/dependencies";
 
 /** A failover interrupts a load, which then starts again. */
 const MAX_LOAD_ATTEMPTS = 5;

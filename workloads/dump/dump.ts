@@ -11,7 +11,6 @@ import {
   cloneBackupSource,
   runBackupOnce,
   type ClonedBackupSource,
-  type BackupJobDependencies,
   type BackupAttempt,
 } from "../backup/physical";
 import { uploadBackupStream } from "../repository/transfer/upload";
@@ -31,6 +30,7 @@ import {
 } from "./parallelDump";
 import { streamDatabaseDump, type DumpSourceServer } from "./read";
 import { startDumpSourceServer } from "./sourceServer";
+import type { BackupJobDependencies } from "../job/dependencies";
 
 /** Takes the backup unless an earlier attempt completed it. A failure leaves nothing behind. */
 export const takeLogicalBackup = (

@@ -13,7 +13,6 @@ import {
 } from "../repository/catalog/dump";
 import { verifyManifestSignature, readBackupKey } from "../repository/catalog/encryption";
 import { joinObjectKey, describeMissingBackupParts } from "../repository/catalog/layout";
-import type { BackupJobDependencies } from "../backup/physical";
 import { readManifestText, listStoreObjects } from "../repository/backups/storedBackups";
 import { buildJobMysqldConfig, type JobMysqld, type JobMysqldOptions } from "../job/mysqld";
 import { readRestoreMarker } from "../dataDirectory/restoreMarker";
@@ -26,6 +25,7 @@ import { withTemporaryDefinerPrivileges } from "./definers";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
 import { loadDumpInParallel, type LocalMysqlClientConfig } from "./parallelLoad";
 import { PARALLEL_LOAD_OPTIONS, SQL_LOADER_ACCOUNT, createDatadirFromSql } from "./createDatadir";
+import type { BackupJobDependencies } from "../job/dependencies";
 
 export interface StoredLogicalBackup {
   readonly path: string;

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { JOB_PROGRESS_ANNOTATION, type JobProgress } from "../../api/wire/jobProgress";
 import { POD_ENV } from "../../api/wire/paths";
-import { tryParseJson } from "../repository/catalog/manifest";
+import { tryParseJson } from "../../utils/tryParseJson";
 
 type Phase = JobProgress["phase"];
 

@@ -8,7 +8,6 @@ import { parsePreviousGtidsEvent } from "../../api/mysql/binlog";
 import type { GtidSet } from "../../api/mysql/gtid";
 import type { ReplicationLinkConfig } from "../../api/wire/link";
 import { getMysqlErrno } from "../migration/server";
-import { readReplicationCredentials } from "../dataDirectory/donor";
 import {
   FULL_AUTHENTICATION_REQUEST,
   MYSQL_COMMAND,
@@ -25,6 +24,7 @@ import {
 } from "./packets";
 import { readSocketBytes } from "../../utils/readSocketBytes";
 import { answerHandshakeQuery, type EmulatedMysqlServer } from "./statements";
+import { readReplicationCredentials } from "../job/credentials";
 
 /** MySQL's error number for a failed login. */
 const ACCESS_DENIED = 1045;

@@ -7,12 +7,12 @@ import { join } from "node:path";
 import type { AdoptSnapshotConfig } from "../../api/wire/snapshots";
 import type { GtidText } from "../../api/mysql/gtid";
 import { listDataDirectory } from "../repository/backups/tar";
-import type { BackupJobDependencies } from "../backup/physical";
 import { buildJobMysqldConfig, readMysqldBinaryVersion } from "../job/mysqld";
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
-import { getVolumeDatadir, runCrashRecovery, takeOverSnapshotVolume } from "../backup/snapshot";
 import { resolveRestoreDestination } from "../dataDirectory/target";
+import type { BackupJobDependencies } from "../job/dependencies";
+import { getVolumeDatadir, runCrashRecovery, takeOverSnapshotVolume } from "../dataDirectory/snapshotVolume";
 
 export interface AdoptedVolumeResult {
   readonly path: string;

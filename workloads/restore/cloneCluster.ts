@@ -8,9 +8,8 @@ import { formatQuantity } from "../../api/kinds/quantity";
 import { containsGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
 import type { CloneJobConfig } from "../../api/wire/clone";
 import { readPrimaryGtidSnapshot } from "../binlog/source";
-import type { BackupJobDependencies } from "../backup/physical";
 import { cloneIntoDirectory } from "../dataDirectory/clone";
-import { connectToCloneDonor, readReplicationCredentials } from "../dataDirectory/donor";
+import { connectToCloneDonor } from "../dataDirectory/donor";
 import { buildJobMysqldConfig } from "../job/mysqld";
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
@@ -21,6 +20,8 @@ import {
   RESERVED_VOLUME_FRACTION,
   resolveRestoreDestination,
 } from "../dataDirectory/target";
+import { readReplicationCredentials } from "../job/credentials";
+import type { BackupJobDependencies } from "../job/dependencies";
 
 export interface ClusterCloneResult {
   readonly path: string;

@@ -11,7 +11,6 @@ import { describeMissingBackupParts } from "../repository/catalog/layout";
 import { findRestoreIncompatibility } from "../repository/catalog/restorable";
 import { REPLAY_BATCH_BYTES, getReplayLogDirectory, replayBinlogs } from "./replay/replay";
 import { planBinlogReplay, type PlannedBinlogReplay } from "./replay/planReplay";
-import type { BackupJobDependencies } from "../backup/physical";
 import { assertDataKeyMatches } from "../dataDirectory/encryptionKeyCheck";
 import { downloadDataDirectory } from "../repository/transfer/download";
 import {
@@ -24,13 +23,14 @@ import { buildJobMysqldConfig, readMysqldBinaryVersion, type JobMysqldConfig } f
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
 import { createByteRateLimiter } from "../job/rateLimiter";
-import { restoreSnapshotData } from "../backup/snapshot";
 import {
   assertVolumeEmpty,
   clearStagedRestore,
   RESERVED_VOLUME_FRACTION,
   resolveRestoreDestination,
 } from "../dataDirectory/target";
+import type { BackupJobDependencies } from "../job/dependencies";
+import { restoreSnapshotData } from "../dataDirectory/snapshotVolume";
 
 export interface PhysicalRestoreResult extends StoredPhysicalBackup {
   /** The transactions in the restored data. */

@@ -1,11 +1,11 @@
 /** Restores a backup with the code that real restores use, and then checks the data (ADR 71). */
 import type { RestoredDataFault, RestoreTestConfig, RestoreTestResult } from "../../api/wire/restoreTest";
 import { restoreEntireBackup } from "../databaseRestore/stageDatabases";
-import type { BackupJobDependencies } from "../backup/physical";
 import { buildJobMysqldConfig } from "../job/mysqld";
 import { resolveRestoreDestination } from "../dataDirectory/target";
 import { describeCorruption, findCorruptPage, type CopiedDataDirectory } from "../dataDirectory/verify";
 import { runSqlAssertion } from "./sqlAssertion";
+import type { BackupJobDependencies } from "../job/dependencies";
 
 /** @throws Error if the backup or the binary logs cannot be restored */
 export async function runRestoreTest(

@@ -5,7 +5,6 @@ import {
   type KillResponse,
   type SessionList,
 } from "../../../api/wire/sessions";
-import { EVENTUAL_CONSISTENCY_SQL } from "../../group/mysqld/sql";
 import {
   ER_NO_SUCH_THREAD,
   getMysqlErrorNumber,
@@ -13,6 +12,7 @@ import {
 } from "../../mysqld/connections/session";
 import type { MysqldDiagnosticsPort, SqlBatchRunner } from "../../member/control";
 import { readSessions, type RunStatements } from "./list";
+import { EVENTUAL_CONSISTENCY_SQL } from "../../mysqld/sql";
 
 const QUERY_TIMEOUT_MS = 10_000;
 /** One round trip for each of thousands of sessions would take too long on an overloaded server. */

@@ -15,7 +15,13 @@ import { closeMysqldToClients, filterClientSessions, isSessionNotKilled } from "
 import type { ManagedMysqldOptions } from "../../mysqld/options";
 import { killMysqlConnection, type MysqlSession } from "../../mysqld/connections/session";
 import type { MysqldSnapshot } from "../../mysqld/snapshot";
-import { buildSetReadOnlySql, getReplicationAccount, buildSetGlobalSql } from "../../mysqld/sql";
+import {
+  buildSetReadOnlySql,
+  getReplicationAccount,
+  buildSetGlobalSql,
+  BEFORE_CONSISTENCY_SQL,
+  EVENTUAL_CONSISTENCY_SQL,
+} from "../../mysqld/sql";
 import {
   isStartupUnfinished,
   reapplyStartupSettings,
@@ -42,9 +48,7 @@ import {
 import type { GroupMysqldListener, GroupMysqldPort, MultiPrimarySettings } from "./port";
 import {
   buildGroupGrantSql,
-  BEFORE_CONSISTENCY_SQL,
   buildBootstrapFlagSql,
-  EVENTUAL_CONSISTENCY_SQL,
   IS_GROUP_SEALED_SQL,
   GROUP_STATUS_QUERIES,
   buildUpdateLeaderRowSql,

@@ -130,13 +130,6 @@ export const ALLOW_AGENT_WRITES_SQL = [
   "SET GLOBAL super_read_only=IF(@is_primary, 0, 1)",
 ];
 
-/**
- * With EVENTUAL, the session's statements never wait. With BEFORE, they wait for all of the group's earlier
- * commits.
- */
-export const EVENTUAL_CONSISTENCY_SQL = "SET SESSION group_replication_consistency='EVENTUAL'";
-export const BEFORE_CONSISTENCY_SQL = "SET SESSION group_replication_consistency='BEFORE'";
-
 export const READ_LEADER_ROW_SQL = "SELECT term epoch, member AS holder FROM porpoise.term WHERE id = 1";
 
 /** The statement changes the row only if it still matches `from`. */

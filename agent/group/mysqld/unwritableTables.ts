@@ -3,7 +3,7 @@ import type { TableSample, UnwritableTables } from "../../../api/wire/memberStat
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { ManagedMysqldOptions } from "../../mysqld/options";
 import type { MysqlSession, SqlRow } from "../../mysqld/connections/session";
-import { EVENTUAL_CONSISTENCY_SQL } from "./sql";
+import { EVENTUAL_CONSISTENCY_SQL } from "../../mysqld/sql";
 
 const MAX_EXAMPLES = 5;
 const QUERY_TIMEOUT_MS = 30_000;

@@ -4,10 +4,9 @@
  */
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { RaftEvent, RaftTerm, MysqldAction } from "../core/types";
-import type { MysqldSnapshot } from "../../mysqld/snapshot";
-import type { LongTransactionSummary } from "../../mysqld/clients/longTransactions";
+import type { MysqldProcessControl } from "../../member/control";
 
-export interface MysqldActionPort {
+export interface MysqldActionPort extends MysqldProcessControl {
   /**
    * Starts an action for `term`. Its result or failure reaches the listener exactly once as an event, and is
    * never thrown. Actions of the same kind run one after the other.
@@ -28,25 +27,8 @@ export interface MysqldActionPort {
   beat(untilMs: number): void;
   /** Suspends mysqld until the next `beat`. Call this only if `inspect` has reported `canSuspend`. */
   suspend(): void;
-  /**
-   * Arms or disarms the watchdog, which stops a writable mysqld if the lease is not renewed. Resolves once
-   * the change is in effect.
-   */
-  watchdog(armed: boolean): Promise<void>;
   /** Passes on the GTIDs that the term's leader reports. They affect only the snapshot. */
   setLeaderGtids(term: RaftTerm, held: GtidText): void;
   /** Other members are about to repoint to this one, and a long binary log would delay them (rotation.ts). */
   expectReceivers(): void;
-  /**
-   * Stops mysqld permanently: gracefully if it is fenced and no commit is waiting, and otherwise with
-   * SIGKILL. `limitMs` defaults to the rest of the pod's shutdown time.
-   */
-  stop(options: { readonly clean: boolean; readonly limitMs?: number }): Promise<void>;
-  /**
-   * Returns the long transactions and locks that a switchover would interrupt, if any.
-   * @throws Error if mysqld does not respond
-   */
-  findLongTransactions(): Promise<LongTransactionSummary | undefined>;
-  /** A snapshot for status pages; never for decisions of the core. */
-  snapshot(): MysqldSnapshot;
 }

@@ -14,9 +14,9 @@ import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
 import type { ReconcileResult } from "../queue/queue";
 import { getQueueKey, type ReconcileDependencies } from "./dependencies";
 import { overrideKubeMethods } from "../../../lib/kube/wrap";
-import type { ReconcileMetricsRecorder } from "./runReconcilers";
 import { isRoutineStatusUpdate } from "../status/throttle";
 import type { KubeClient, KubeListQuery } from "../../../lib/kube/port";
+import type { ReconcileMetricsRecorder } from "../metrics/metrics";
 
 /** More work usually follows a write, so the cache is skipped for this long. */
 const CACHE_BYPASS_MS = 5_000;

@@ -7,9 +7,9 @@ import type { ControllerSettings } from "../cluster/settings";
 import type { KubeObjectApplier } from "../../../lib/kube/apply";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import type { Reconciler } from "../reconciler/reconciler";
-import type { ReconcileMetricsRecorder } from "./runReconcilers";
 import type { KubeClient } from "../../../lib/kube/port";
 import type { CacheReader } from "../reconciler/clusterLookup";
+import type { ReconcileMetricsRecorder } from "../metrics/metrics";
 
 /**
  * Runs the admission rules again, in case the webhook was down. With `previous`, the update rules run too.

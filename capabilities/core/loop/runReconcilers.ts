@@ -6,14 +6,7 @@ import type { Reconciler } from "../reconciler/reconciler";
 import type { ReconcileContext } from "../reconciler/context";
 import { appendNameConflicts, type ObservedClusterState } from "../reconciler/observed";
 import { getErrorMessage } from "../../../utils/errorMessage";
-
-export interface ReconcileMetricsRecorder {
-  reconciler(name: string, seconds: number, failed: boolean): void;
-  /**
-   * Records the number of unresponsive agents in running pods. Pass undefined once the cluster is deleted.
-   */
-  agents(cluster: string, unreachable: number | undefined): void;
-}
+import type { ReconcileMetricsRecorder } from "../metrics/metrics";
 
 /** Wraps an error with the name of the reconciler that threw it. */
 export class ReconcilerError extends Error {

@@ -5,7 +5,6 @@ import type { KubeRequestSample } from "../../../lib/kube/metered";
 import type { WatchHealthStatus } from "../../../lib/kube/watchHealth";
 import type { NamespaceAccessState } from "../../../lib/kube/namespaceAccess";
 import { registerClusterMetrics, type ClusterMetricSources } from "./clusterMetrics";
-import type { ReconcileMetricsRecorder } from "../loop/runReconcilers";
 
 /** These functions are called on each scrape. */
 export interface ControllerMetricSources extends ClusterMetricSources {
@@ -345,4 +344,12 @@ function createApiMetrics(registers: Registry[]): (call: KubeRequestSample) => v
     requests.inc({ verb, kind, code: String(status) });
     seconds.observe({ verb }, duration);
   };
+}
+
+export interface ReconcileMetricsRecorder {
+  reconciler(name: string, seconds: number, failed: boolean): void;
+  /**
+   * Records the number of unresponsive agents in running pods. Pass undefined once the cluster is deleted.
+   */
+  agents(cluster: string, unreachable: number | undefined): void;
 }

@@ -3,7 +3,6 @@ import { expect } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { disconnectNode, listPodProcesses, matchesProcessName, reconnectNode } from "../../../sandbox/faults";
-import { isProcessAlive, readProcessStartTime } from "../../../sandbox/processes";
 import { readApplicationCredentials } from "../../kit/clients/access";
 import { findLongestWriteGap } from "../../kit/clients/outage";
 import { readCluster, readInstancePods } from "../../kit/cluster/read";
@@ -14,6 +13,7 @@ import { BASE_SPEC } from "../drillCluster";
 import { connectToMember, placePrimary } from "../members";
 import { buildNodePoolSpec, provideNodePool, removeNodePools } from "../nodePool";
 import { damageReplica } from "./corruptPage";
+import { isProcessAlive, readProcessStartTime } from "../../../scripts/lib/fileLock";
 
 /** Set by the first stage. The drill runs alone. */
 let lost: { readonly instance: string; readonly node: string; readonly isRunning: () => boolean };

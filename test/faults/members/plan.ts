@@ -8,7 +8,13 @@ import {
   type ClusterFaultName,
 } from "./faults";
 import { BACKGROUND_LOADS, EXPLICIT_ONLY_LOADS, type BackgroundLoadName } from "./loads";
-import type { FaultIncidentPlan, PlannedFault, SecondFault, SecondFaultTrigger } from "./planTypes";
+import type {
+  FaultIncidentPlan,
+  FaultTargetRole,
+  PlannedFault,
+  SecondFault,
+  SecondFaultTrigger,
+} from "./planTypes";
 import { planStallIncident } from "./stalls";
 
 export type * from "./planTypes";

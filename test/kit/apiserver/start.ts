@@ -28,7 +28,6 @@ import { getSandboxBinaryPath } from "../../../sandbox/binaries";
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 import { buildApiServerFlags } from "../../../sandbox/controlPlane";
 import { createKubernetesPki, getPkiFilePaths, type LeafCertificateSpec } from "../../../sandbox/pki";
-import { isProcessAlive } from "../../../sandbox/processes";
 import { writeFileWithParents, runHostCommand } from "../../../scripts/lib/run";
 import {
   isHttpsEndpointHealthy,
@@ -38,6 +37,7 @@ import {
   type BackgroundProcess,
 } from "./backgroundProcess";
 import { sleep } from "../waits";
+import { isProcessAlive } from "../../../scripts/lib/fileLock";
 
 export interface TestApiServer {
   /** The administrator's kubeconfig (system:masters). */

@@ -25,7 +25,7 @@ const PROGRAM = join(__dirname, "../../../dist/agent/backup.js");
 
 export interface BackupJobExit {
   readonly code: number | null;
-  readonly result: BackupJobResult;
+  readonly result: BackupJobResult & { readonly error?: string };
 }
 
 export class BackupJobProcess {

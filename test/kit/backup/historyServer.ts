@@ -156,7 +156,7 @@ export async function archiveNewTransactions(
     const file = left[0]?.file ?? "";
     const end = left.findIndex((one) => one.file !== file);
     const own = left.splice(0, Math.min(size, end < 0 ? left.length : end));
-    const [first, last] = [own[0], own.at(-1) as BinlogFileTransaction];
+    const [first, last] = [own[0]!, own.at(-1)!];
     const gtids = parseGtidSet(own.map(({ gtid }) => gtid).join(","));
     const facts = {
       before: formatGtidSet(before),

@@ -1,10 +1,10 @@
 /** Runs the MySQL clients from the image of the tested series without a chroot. */
 import { join } from "node:path";
-import { unpackImageRoot } from "../../../sandbox/images";
 import {
   IS_TESTING_SHIPPED_SERIES,
   buildMysqlProgramCommand as getSeriesCommand,
 } from "../process/mysqlPackage";
+import { unpackImageRoot } from "../../../scripts/images/cache";
 
 /** Returns the executable and leading arguments of each client. */
 export async function resolveMysqlClientCommands(): Promise<

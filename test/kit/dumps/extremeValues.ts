@@ -1,5 +1,5 @@
 /** Generates seeded tables of every column type with minimum, maximum and unusual values. */
-import { escape } from "mysql2";
+import { escape, type SqlValue } from "mysql2";
 import { TESTED_SERIES_FEATURES } from "../process/mysqlPackage";
 import type { RandomNumberSource } from "../random";
 
@@ -270,7 +270,7 @@ export function buildExtremeValueStatements(
     `CREATE TABLE ${name} (${kinds.map(({ type }, at) => `c${at} ${type}`).join(", ")})`,
     ...Array.from({ length: ROWS }, () => {
       const values = kinds.map((kind) => (random() < 0.1 ? null : kind.value(random)));
-      return `INSERT INTO ${name} VALUES (${values.map((value) => escape(value)).join(",")})`;
+      return `INSERT INTO ${name} VALUES (${values.map((value) => escape(value as SqlValue)).join(",")})`;
     }),
   ]);
 }

@@ -2,7 +2,6 @@
  * Injects faults into any sandbox pod that runs mysqld. All lookups happen in advance, so that the injection
  * itself is fast.
  */
-import { readProcessStartTime } from "../../../sandbox/processes";
 import {
   partitionPod,
   healPodPartitions,
@@ -16,6 +15,7 @@ import {
 import { getSandboxKubeClient } from "../cluster/read";
 import { sleep } from "../waits";
 import type { FaultName, InjectedFault } from "./names";
+import { readProcessStartTime } from "../../../scripts/lib/fileLock";
 
 export interface FaultTarget {
   readonly namespace: string;

@@ -3,9 +3,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { buildGoTestTool } from "../../../sandbox/binaries";
 import { hasMicromamba, installCondaPackages } from "../../../sandbox/conda";
-import { withFileLock } from "../../../sandbox/lock";
 import { getBuildCacheDir } from "../../../scripts/lib/directories";
 import { UserFacingError } from "../../../scripts/lib/run";
+import { withFileLock } from "../../../scripts/lib/fileLock";
 
 /** Helm 3 has the same version in sandbox/go/helm. */
 const VERSIONS = { 3: "3.19.0", 4: "4.2.0" } as const;

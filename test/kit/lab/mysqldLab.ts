@@ -309,4 +309,6 @@ const RESULT_EVENT_TYPES: Record<MysqldAction["verb"], readonly string[]> = {
   setAcks: ["acksSet"],
   exclude: ["excluded"],
   admit: ["admitted"],
+  closeAhead: ["closedAhead"],
+  recoverData: ["dataRecovered", "dataUnrecoverable"],
 };

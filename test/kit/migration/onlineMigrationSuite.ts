@@ -394,7 +394,7 @@ export function defineOnlineMigrationTests(origin: string): void {
       const page = readFileSync(join(__dirname, "../../../docs/migration.md"), "utf8");
       const [, text = ""] = /## Rolling back a migration\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
       const script = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
-      const gateway = await startBinlogGateway(cluster);
+      const gateway = await startBinlogGateway(cluster!);
       onTestFinished(() => gateway.close());
       if (isPlain) await external.run(ENABLE_GTIDS);
       await external.run(

@@ -11,7 +11,6 @@ import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 import { buildGoTestTool } from "../../../sandbox/binaries";
 import { installCondaPackages } from "../../../sandbox/conda";
 import { getBuildCacheDir } from "../../../scripts/lib/directories";
-import { withFileLock } from "../../../sandbox/lock";
 import { runHostCommand } from "../../../scripts/lib/run";
 import {
   findFreePorts,
@@ -19,6 +18,7 @@ import {
   waitForProcessReady,
   type BackgroundProcess,
 } from "../apiserver/backgroundProcess";
+import { withFileLock } from "../../../scripts/lib/fileLock";
 
 export interface ObjectStoreServer {
   readonly port: number;

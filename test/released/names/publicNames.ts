@@ -84,8 +84,9 @@ export async function listPublicNames(root: string, paths: readonly string[]): P
   const read = (path: string): string => readFileSync(join(root, path), "utf8");
   const shipped = paths.filter(
     (path) =>
-      /^(agent|api|capabilities|lib|utils|workloads|webhooks|scripts|cli|pepr)\b.*\.ts$/.test(path) &&
-      !/\.test\.ts$|generated\//.test(path),
+      /^(agent|api|capabilities|lib|utils|quickstart|workloads|webhooks|scripts|cli|pepr)\b.*\.ts$/.test(
+        path,
+      ) && !/\.test\.ts$|generated\//.test(path),
   );
   const texts = shipped.map(read);
   const readFolder = (folder: string): string[] =>

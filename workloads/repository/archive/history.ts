@@ -3,8 +3,7 @@
  * possible are read. All I/O goes through the interface.
  */
 import type { ArchiveSegment, ArchiveCheckpoint } from "../../../api/wire/archive";
-import type { GtidSet } from "../../../api/mysql/gtid";
-import type { EpochMicroseconds } from "../../binlog/timestamp";
+import type { ArchivedCommit, SegmentScanResult } from "../../binlog/transactions";
 
 export interface ArchiveHistory {
   /** The numbers of the stored segments, ascending. A segment's index is its position in this list. */
@@ -16,20 +15,6 @@ export interface ArchiveHistory {
     segment: ArchiveSegment,
     isBeyond: (transaction: ArchivedCommit) => boolean,
   ): Promise<SegmentScanResult>;
-}
-
-export interface ArchivedCommit {
-  readonly gtid: string;
-  readonly committed: EpochMicroseconds;
-}
-
-/** The part of a segment before the point at which a scan stopped. */
-export interface SegmentScanResult {
-  readonly gtids: GtidSet;
-  /** The offset in the uncompressed data at which the scan stopped. Absent if it read the whole segment. */
-  readonly end?: number;
-  /** The commit time of the last transaction, if there is one. */
-  readonly lastCommit?: EpochMicroseconds;
 }
 
 /** Checks that nothing is missing between the segment at this index and the one before it. */

@@ -1,13 +1,8 @@
 /** Pure functions for the manifest and object names of a logical backup. */
 import { createHash } from "node:crypto";
 import type { BackupPart, DumpFile, DumpManifest } from "../../../api/wire/backups";
-import {
-  InvalidManifestError,
-  isJsonObject,
-  isNonEmptyString,
-  tryParseJson,
-  parseCommonManifestFields,
-} from "./manifest";
+import { InvalidManifestError, isJsonObject, isNonEmptyString, parseCommonManifestFields } from "./manifest";
+import { tryParseJson } from "../../../utils/tryParseJson";
 
 type DumpFileIdentity = Pick<DumpFile, "holds" | "database">;
 

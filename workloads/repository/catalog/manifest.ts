@@ -3,6 +3,7 @@ import type { BackupPart, DumpManifest, BackupManifest } from "../../../api/wire
 import { isGtidSetText } from "../../../api/mysql/gtid";
 import { formatBackupPartName, formatChangesPartName, formatHashesPartName } from "./layout";
 import { validateManifestOptions } from "./options";
+import { tryParseJson } from "../../../utils/tryParseJson";
 
 export class InvalidManifestError extends Error {}
 
@@ -74,18 +75,6 @@ export function parseCommonManifestFields(path: string, text: string, format: nu
   if (encrypted !== undefined && [...parts, ...pageHashes].some(({ iv }) => iv === undefined))
     throw invalid('describes an encrypted backup, but one of its parts has no "iv"');
   return parsed;
-}
-
-/**
- * Returns undefined for invalid JSON. JavaScript's own error would quote the text, and so could leak a file
- * that an attacker substituted for the manifest.
- */
-export function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 export type ManifestFields = Readonly<Record<string, unknown>>;

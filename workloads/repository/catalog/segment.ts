@@ -8,8 +8,8 @@ import {
   isBackupPart,
   isOptionalPath,
   isTimestampString,
-  tryParseJson,
 } from "./manifest";
+import { tryParseJson } from "../../../utils/tryParseJson";
 
 type Check = readonly [name: string, is: (value: unknown) => boolean];
 

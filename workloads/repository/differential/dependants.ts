@@ -10,9 +10,10 @@ import {
   joinObjectKey,
   resolveBasePath,
 } from "../catalog/layout";
-import { isJsonObject, isNonEmptyString, tryParseJson } from "../catalog/manifest";
+import { isJsonObject, isNonEmptyString } from "../catalog/manifest";
 import { deleteStoredBackup, listStoreObjects, readManifestText } from "../backups/storedBackups";
 import type { BackupObjectStore, StoredObject } from "../../store/store";
+import { tryParseJson } from "../../../utils/tryParseJson";
 
 /** Keeps a result within the size of a termination message. */
 const MAX_PATHS_REPORTED = 5;

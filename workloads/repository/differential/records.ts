@@ -3,7 +3,8 @@
  * after its length as four big-endian bytes. Some records are followed by raw bytes.
  */
 import type { ByteReader } from "../../binlog/byteReader";
-import { isCount, isJsonObject, isNonEmptyString, tryParseJson } from "../catalog/manifest";
+import { isCount, isJsonObject, isNonEmptyString } from "../catalog/manifest";
+import { tryParseJson } from "../../../utils/tryParseJson";
 
 export type StreamRecord =
   | { readonly type: "directory"; readonly name: string }

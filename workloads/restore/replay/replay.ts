@@ -17,7 +17,6 @@ import {
 } from "../../../api/mysql/gtid";
 import { POD_ENV } from "../../../api/wire/paths";
 import { compareSeries, getMysqlSeriesName } from "../../../api/mysql/versions";
-import type { BackupJobDependencies } from "../../backup/physical";
 import { translateDiskError } from "../../job/diskErrors";
 import { readMysqldBinaryVersion, type JobMysqldConfig } from "../../job/mysqld";
 import type { ByteRateLimiter } from "../../job/rateLimiter";
@@ -25,6 +24,7 @@ import { BinlogApplier } from "./applier";
 import type { PointInTimeRecoveryPlan } from "./plan";
 import { buildReplaySizeOptions } from "./sizing";
 import type { StoredBinlogArchive } from "../../repository/archive/storedArchive";
+import type { BackupJobDependencies } from "../../job/dependencies";
 
 const MIB = 2 ** 20;
 /** The uncompressed size of a batch. A segment is never split, whatever its size. */

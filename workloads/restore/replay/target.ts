@@ -22,11 +22,10 @@ import {
   findFirstSegmentIndex,
   followsPreviousSegment,
   splitArchiveAtGaps,
-  type ArchivedCommit,
   type ArchiveHistory,
-  type SegmentScanResult,
 } from "../../repository/archive/history";
 import { parseTimestampMicros, type EpochMicroseconds } from "../../binlog/timestamp";
+import type { ArchivedCommit, SegmentScanResult } from "../../binlog/transactions";
 
 export interface ResolvedRecoveryTarget {
   /** The exact set that the restored server will have executed. */

@@ -11,7 +11,7 @@ import { trimKubeClientPlugin } from "../../../../cli/plugin/trimKubeClient";
 import type { CheckResult } from "../../../../cli/porpoise/acceptance/report";
 import { SANDBOX_NETWORK } from "../../../../sandbox/config";
 import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../../sandbox/csi";
-import { getImageCacheDir, loadImageArchive } from "../../../../sandbox/images";
+import { loadImageArchive } from "../../../../sandbox/images";
 import { applyManifests, getKubectlTarget, kubectl, kubectlJson } from "../../../../sandbox/kube";
 import { bundleEntryPoint } from "../../../../scripts/images/bundle";
 import { packImageLayer, writeOciArchive, writeOciLayout } from "../../../../scripts/images/oci";
@@ -25,6 +25,7 @@ import {
   type ObjectStoreServer,
 } from "../../../kit/stores/servers";
 import { waitUntil } from "../../../kit/waits";
+import { getImageCacheDir } from "../../../../scripts/images/cache";
 
 const STORES_NAMESPACE = "acceptance-stores";
 const WRONG_KEY = "a-wrong-key-that-must-not-be-printed";

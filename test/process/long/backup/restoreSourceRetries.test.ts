@@ -13,7 +13,7 @@ import {
 } from "../../../../api/wire/backups";
 import { buildStagingDatabaseName } from "../../../../api/wire/stagingDatabases";
 import { adoptSnapshotVolume } from "../../../../workloads/restore/adopt";
-import { takePhysicalBackup, type BackupJobDependencies } from "../../../../workloads/backup/physical";
+import { takePhysicalBackup } from "../../../../workloads/backup/physical";
 import { cloneCluster } from "../../../../workloads/restore/cloneCluster";
 import {
   COPIED_DATA_MYSQLD_OPTIONS,
@@ -37,6 +37,7 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 import { freezeProcess } from "../../../kit/faults/freeze";
+import type { BackupJobDependencies } from "../../../../workloads/job/dependencies";
 
 const ROWS = [{ id: 1 }, { id: 2 }];
 const MAX_ATTEMPTS = 30;

@@ -7,7 +7,6 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import type { RestoreJobConfig } from "../../../../api/wire/backups";
-import { unpackImageRoot } from "../../../../sandbox/images";
 import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
@@ -26,6 +25,7 @@ import {
   runFaultUnderWrites,
   checkDataIntegrity,
 } from "../../../kit/clients/loopbackWriters";
+import { unpackImageRoot } from "../../../../scripts/images/cache";
 
 const REPOSITORY = join(__dirname, "../../../..");
 let image = "";
